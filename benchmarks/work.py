@@ -109,10 +109,11 @@ def main(arguments: Sequence[str]) -> None:
         work = count(at_leader=at_leader)
         calls, bytecodes = work.per_write()
         print(f"{name:48}{calls:8,}{bytecodes:11,}")
-        for function, total in work.bytecodes.most_common() if options.functions else ():
-            if total >= WRITES:
-                share = f"{work.calls[function] / WRITES:8.1f}{total / WRITES:11,.0f}"
-                print(f"  {function[:46]:46}{share}")
+        if options.functions:
+            for function, total in work.bytecodes.most_common():
+                if total >= WRITES:
+                    share = f"{work.calls[function] / WRITES:8.1f}{total / WRITES:11,.0f}"
+                    print(f"  {function[:46]:46}{share}")
 
 
 if __name__ == "__main__":

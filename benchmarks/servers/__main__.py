@@ -148,7 +148,10 @@ async def _compare_clients(plan: Plan, data: Path, rounds: Rounds) -> None:
             await measure(system, Load(1000, plan.seconds))
         for _ in range(plan.rounds):
             for load in (name for name in plan.loads if name != SEPARATE):
-                for system in [coordination, custom, *([] if LOADS[load].reads else watched)]:
+                systems = [coordination, custom]
+                if not LOADS[load].reads:
+                    systems += watched
+                for system in systems:
                     result = await measure(system, plan.load(load))
                     rounds.add(f"{load}, wraft run", system.name, *result)
 

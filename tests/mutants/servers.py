@@ -336,8 +336,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a lease is counted from the answer to its renewal",
         "test_a_program_that_is_cut_off_loses_its_lock_and_learns_it",
         "coordination/_lease.py",
-        "= started, True",
-        "= self._clock(), True",
+        "_renewed_at = started",
+        "_renewed_at = self._clock()",
     ),
     Mutant(
         "a later holder of a lock gets a used token",

@@ -84,12 +84,13 @@ def main() -> int:
             if len(failures) == options.failures:
                 break
     with new_pool(1) as pool:
-        for found in failures if options.shrink else ():
+        if options.shrink:
+            for found in failures:
 
-            def fails(plan: Plan, promise: str = found.promise) -> bool:
-                return pool.apply(run, [plan]).promise == promise
+                def fails(plan: Plan, promise: str = found.promise) -> bool:
+                    return pool.apply(run, [plan]).promise == promise
 
-            print(f"Shrunk: '{shrink(found.plan, fails)}'", flush=True)
+                print(f"Shrunk: '{shrink(found.plan, fails)}'", flush=True)
     if not options.plans:
         print("Reached:", ", ".join(f"{name} {count}" for name, count in sorted(reached.items())))
     print(f"{passed} plans passed, {len(failures)} failed. Documented limits: {dict(limits)}")

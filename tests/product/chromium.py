@@ -137,10 +137,11 @@ class ChromiumDevice:
         while self._paused:
             await self._paused.pop().detach()
         await self._inject()
-        for page in self._pages if frozen else ():
-            self._paused.append(session := await page.context.new_cdp_session(page))
-            await session.send("Debugger.enable")
-            await session.send("Debugger.pause")
+        if frozen:
+            for page in self._pages:
+                self._paused.append(session := await page.context.new_cdp_session(page))
+                await session.send("Debugger.enable")
+                await session.send("Debugger.pause")
 
     async def _inject(self, **faults: object) -> None:
         self._faults |= faults

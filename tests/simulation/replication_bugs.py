@@ -51,8 +51,8 @@ REPLICATION_BUGS = (
     Bug(
         "an entry of an older term commits by counting replicas (figure 8)",
         "advance_commit",
-        "raft.log.term_at(index := int(reached)) == raft.term",
-        "(index := int(reached))",
+        "raft.log.term_at(int(reached)) == raft.term",
+        "int(reached)",
         ("quorums",),
     ),
     Bug(

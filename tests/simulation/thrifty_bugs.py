@@ -58,7 +58,7 @@ THRIFTY_BUGS = (
     ),
     Bug(
         "a member that is behind waits too",
-        "replicate",
+        "_send_to_peers",
         "next_index > fast.sent_to_all",
         "True",
         PROMPT,

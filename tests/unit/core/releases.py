@@ -119,7 +119,10 @@ class Builds:
         """
         package = self.folder / f"generated_expenses_{next(self._numbers)}"
         (package / RELEASES).mkdir(parents=True)
-        for number, code in [*enumerate(history, 1), *([(2, fork)] if fork else [])]:
+        releases = list(enumerate(history, 1))
+        if fork:
+            releases.append((2, fork))
+        for number, code in releases:
             code.write(package)
             saved = extract(Sources(f"{package.name}.state", self.folder), "Expenses")
             assert saved

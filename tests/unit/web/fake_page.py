@@ -86,8 +86,9 @@ class FakePage(Document):
             if isinstance(node, Element) and (hidden or not node.attributes.get("hidden")):
                 yield node
                 yield from below(node.children)
-            for child in node if isinstance(node, list) else ():
-                yield from below(child)
+            if isinstance(node, list):
+                for child in node:
+                    yield from below(child)
 
         return ((root, one) for root in self._roots.values() for one in below(root.shown))
 

@@ -24,7 +24,12 @@ def milliseconds(value: float | None) -> str:
         return NONE
     if value >= 999.5:
         return f"{value / 1000:,.2f} s"
-    digits = 2 if value < 10 else 1 if value < 100 else 0
+    if value < 10:
+        digits = 2
+    elif value < 100:
+        digits = 1
+    else:
+        digits = 0
     return f"{value:.{digits}f} ms"
 
 

@@ -52,9 +52,11 @@ class BenchPage:
         self._reporter = Reporter(room, self._run)
         self._form = RunForm(self._start, self._runner.stop)
         self._faults = Faults(room, lambda member: self._members().name(member), self._leave)
-        self._charts, self._recent_writes = RunCharts(self._run), RecentWrites()
+        self._charts = RunCharts(self._run)
+        self._recent_writes = RecentWrites()
         self._starts_when_complete = room.route == "/run"
-        self._drawing, self._shows_raw_state = True, False
+        self._drawing = True
+        self._shows_raw_state = False
         self._automation = Automation(self._runner, lambda on: setattr(self, "_drawing", on))
         self._root = Root(root, self._view, refresh=self.refresh, report=room.report)
         self._root.draw()
@@ -99,7 +101,9 @@ class BenchPage:
         return ""
 
     def _view(self) -> h.Element:
-        room, run, members = self._room, self._run, self._members()
+        room = self._room
+        run = self._run
+        members = self._members()
         idle = "No benchmark is running."
         if missing := missing_members(members.status):
             idle = f"Invite more windows: {missing} more must join before a run."

@@ -72,7 +72,8 @@ class ReportSchedule:
 
     def sent(self, report: Report, now: float) -> None:
         """Note that the report was proposed."""
-        self._last, self._at = report, now
+        self._last = report
+        self._at = now
 
 
 def is_watched(

@@ -53,7 +53,8 @@ class Reporter:
                 self._member.submit(BenchState.report(own), _ignore)
 
     def _make_report(self, *, visible: bool) -> Report:
-        status, internals = self._member.status, self._member.internals
+        status = self._member.status
+        internals = self._member.internals
         return Report(
             member=status.node_id,
             host=str(location.host),

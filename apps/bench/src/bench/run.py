@@ -32,7 +32,8 @@ class RunModel:
     def update(self) -> None:
         """Follow the current run, if another one has started."""
         if self._runner.load not in (None, self._load):
-            self._load, self._series = self._runner.load, ([], [])
+            self._load = self._runner.load
+            self._series = ([], [])
 
     @property
     def running(self) -> bool:

@@ -10,7 +10,8 @@ from wraft.web import html as h
 def view(plan: Plan, room: Room[Plan]) -> h.Element:
     """Show the plan."""
     room.set_title(plan.title, (slot.label for slot in plan.slots.values()))
-    hint, example = "Who takes what?", "A seat, a tool, a time"
+    hint = "Who takes what?"
+    example = "A seat, a tool, a time"
     name = h.input(value=plan.title, on_change=room.do.rename, placeholder=hint, aria_label="Title")
     entry = h.input(name="label", placeholder=example, aria_label="New slot", maxlength=MAX_LENGTH)
     form = h.form(entry, h.button("Add"), on_submit=room.do.add)
@@ -38,11 +39,24 @@ def card(room: Room[Plan], id: str, slot: Slot) -> h.Element:
         if await room.confirm(f"Remove {slot.label} for everybody?", "Remove"):
             room.do.remove(id)
 
-    mine, saved = slot.holder == room.me.id, room.state.slots.get(id)
-    look = "waiting" if slot != saved else "mine" if mine else "taken" if slot.holder else "free"
+    mine = slot.holder == room.me.id
+    saved = room.state.slots.get(id)
+    if slot != saved:
+        look = "waiting"
+    elif mine:
+        look = "mine"
+    elif slot.holder:
+        look = "taken"
+    else:
+        look = "free"
     labels = {"waiting": "waiting…", "mine": f"Yours, as {name}", "free": "Free"}
     holder = labels.get(look, name)
-    action = "Give back" if mine else "Free it" if slot.holder else "Take"
+    if mine:
+        action = "Give back"
+    elif slot.holder:
+        action = "Free it"
+    else:
+        action = "Take"
     buttons = [h.button(action, on_click=take_or_free, aria_label=f"{action}: {slot.label}")]
     if look == "free" and room.is_owner:
         buttons.append(h.button("✕", on_click=remove, aria_label=f"Remove: {slot.label}"))

@@ -22,7 +22,8 @@ class Controls:
         self.selected = MEMBERS[0]
         self.speed = 50.0  # 0 to 100, on a logarithmic scale
         self.source = ""  # the function in the open dialog, as "module:name"
-        self._on_address, self._autoplay = on_address, autoplay
+        self._on_address = on_address
+        self._autoplay = autoplay
         self.open(address)
 
     @property
@@ -85,7 +86,8 @@ class Controls:
 
     def inspect(self, flight: Flight) -> None:
         """Pause, and show a message."""
-        self.playing, self.flight = False, flight
+        self.playing = False
+        self.flight = flight
 
     def _tell(self, told: Iterable[Told]) -> None:
         self.story = [*self.story, *told][-_LINES:]

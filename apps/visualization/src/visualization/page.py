@@ -50,7 +50,8 @@ class Page:
 
     def _frame(self, timestamp: float) -> None:
         self._requested = False
-        now, still = timestamp / 1000, self._still.matches
+        now = timestamp / 1000
+        still = self._still.matches
         if not self._controls.playing:
             self._last = 0.0
         elif still and now - self._last < _STILL:

@@ -189,9 +189,10 @@ class CheckedMember:
         assert all(send.to and send.after <= self.written for send in out.sends)
         assert out.deadline > self.now
         assert (raft.leadership is not None) == (raft.role is Role.LEADER)
-        for peer, progress in raft.leadership.progress.items() if raft.leadership else ():
-            assert peer != "a"
-            assert progress.match_index < progress.next_index <= raft.log.last_index + 1
+        if raft.leadership:
+            for peer, progress in raft.leadership.progress.items():
+                assert peer != "a"
+                assert progress.match_index < progress.next_index <= raft.log.last_index + 1
         restored = restore(Journal(self.records), "a")
         assert (restored.term, restored.voted_for) == (raft.term, raft.voted_for)
         assert restored.entries == raft.log.slice(1, raft.log.last_index + 1)

@@ -44,9 +44,6 @@ _REFUSED: Final = (NoLeader, Overloaded, TooLarge, CommandFailed)
 _FATAL: Final = (Stopped, StorageFailed, StateFailed, InvariantBroken)
 """After these errors the member answers no operation."""
 
-_OVER: Final = Phase.OVER
-"""For the hot path: access to a member of an enum takes 70 ns in Python 3.11."""
-
 
 class Target(Protocol):
     """The target of the operations, such as a `wraft.core.Node` or a `wraft.web.app.FullRoom`."""
@@ -287,7 +284,7 @@ class Load:
 
     def _on_answer(self, slot: _Slot, answer: Any) -> None:
         recorder = self.recorder
-        if recorder.phase is _OVER:
+        if recorder.phase is Phase.OVER:
             return
         now = self._clock()
         if now >= recorder.next_update:
@@ -300,9 +297,8 @@ class Load:
             self._record_failure(number, slot, answer)
         else:
             latency = now - slot.intended
-            (recorder.read_seconds if slot.value is None else recorder.write_seconds).append(
-                latency
-            )
+            durations = recorder.read_seconds if slot.value is None else recorder.write_seconds
+            durations.append(latency)
             if not number & self.history.mask:
                 self._record(number, slot, Outcome.DONE, answer)
         if failed or not self._chained:
@@ -339,7 +335,8 @@ class Load:
 
     def _record(self, number: int, slot: _Slot, outcome: Outcome, answer: Any = 0) -> None:
         """Add an operation to the history. `answer` is the number of a write, or a read's state."""
-        key, seen = number % KEYS, None
+        key = number % KEYS
+        seen = None
         if slot.value is None:
             answer, seen = answer.writes, answer.read(key)
         history = self.history

@@ -118,4 +118,5 @@ class Recorder:
         measuring = self.phase is Phase.MEASURING
         if now > self.timeline.started:
             self.timeline.add_point(now, counts, measured=measuring)
-        (self.measured if measuring else self.outside).merge(counts)
+        total = self.measured if measuring else self.outside
+        total.merge(counts)

@@ -180,7 +180,8 @@ class _Run:
     def result(self) -> Result:
         """Return the result. Call this once, when the run is over."""
         self._stop_observing()
-        load, recorder = self.load, self.load.recorder
+        load = self.load
+        recorder = self.load.recorder
         timeline = recorder.timeline
         seconds = load.seconds
         return Result(

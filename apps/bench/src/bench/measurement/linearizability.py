@@ -118,7 +118,8 @@ def _check_order(operations: Sequence[Operation], writes: _Writes) -> None:
         (each for each in operations if each.outcome is Outcome.DONE),
         key=lambda each: each.returned,
     )
-    seen, highest = 0, 0
+    seen = 0
+    highest = 0
     for each in sorted(operations, key=lambda each: each.called):
         while seen < len(returned) and returned[seen].returned < each.called:
             highest = max(highest, returned[seen].writes)

@@ -63,9 +63,13 @@ class RunCharts:
 
     def _draw_marks(self, plot: Any, *_: object) -> None:
         """Draw a line for each mark, and shade the time while the window was hidden."""
-        marks, colour = self._run.marks, cache(partial(colour_of, plot.root))
-        context, box = plot.ctx, plot.bbox
-        top, height, right = box.top, box.height, box.left + box.width
+        marks = self._run.marks
+        colour = cache(partial(colour_of, plot.root))
+        context = plot.ctx
+        box = plot.bbox
+        top = box.top
+        height = box.height
+        right = box.left + box.width
         context.save()
         for start, end in _hidden_spans(marks, self._run.length):
             left = plot.valToPos(start, "x", True)

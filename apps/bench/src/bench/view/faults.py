@@ -18,7 +18,8 @@ class Faults:
         self, room: FullRoom[Any], name_of: Callable[[str], str], leave: Callable[[], None]
     ) -> None:
         self._internals = room.internals
-        self._name_of, self._leave = name_of, leave
+        self._name_of = name_of
+        self._leave = leave
         self._seconds = "5"
         self._message = self._error = ""
 

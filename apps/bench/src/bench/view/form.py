@@ -63,7 +63,8 @@ class RunForm:
     """Calls `start` with a valid plan, and `stop`."""
 
     def __init__(self, start: Callable[[Plan], None], stop: Callable[[], None]) -> None:
-        self._start, self._stop = start, stop
+        self._start = start
+        self._stop = stop
         self._texts = dict(DEFAULTS)
         self._submissions = 0
         self._focused = ""  # the first invalid field of the last submission; "": the button
@@ -95,7 +96,8 @@ class RunForm:
             return button(name, class_="chip", aria_pressed=selected, on_click=fill)
 
         def loop(name: str) -> h.Element:
-            choose, chosen = partial(self._set, "loop"), name == texts["loop"]
+            choose = partial(self._set, "loop")
+            chosen = name == texts["loop"]
             radio = h.input(type="radio", name="loop", value=name, checked=chosen, on_change=choose)
             return h.label(radio, _LOOPS[name])
 

@@ -79,7 +79,8 @@ def _strip(status: Status, entries: range, name: str) -> h.Element:
     for (start, term), (stop, _) in pairwise([*status.log.terms, (entries.stop, 0)]):
         left = _end(start - 1, entries)
         if width := _end(stop - 1, entries) - left:
-            style, look = f"left: {left:.2%}; width: {width:.2%}", f"term t{term % COLOURS}"
+            style = f"left: {left:.2%}; width: {width:.2%}"
+            look = f"term t{term % COLOURS}"
             terms.append(
                 h.span(width > 0.08 and term, class_=look, style=style, title=f"term {term}")
             )

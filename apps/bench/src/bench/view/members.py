@@ -28,7 +28,8 @@ class Members(NamedTuple):
     @property
     def ids(self) -> list[str]:
         """The members, in the same order in all windows."""
-        status, reports = self.status, self.reports
+        status = self.status
+        reports = self.reports
         known = {status.node_id, *status.voters, *status.configuration.outgoing, *status.learners}
         known.update(status.connected)
         return sorted(known, key=lambda one: (reports[one].host if one in reports else "~", one))
@@ -69,11 +70,15 @@ def members_panel(members: Members, durability: str) -> h.Element:
 
 
 def _card(members: Members, member: str, durability: str) -> h.Element:
-    status, report = members.status, members.reports.get(member)
-    own, connected = member == status.node_id, members.is_connected(member)
-    used, run = 0.0, None
+    status = members.status
+    report = members.reports.get(member)
+    own = member == status.node_id
+    connected = members.is_connected(member)
+    used = 0.0
+    run = None
     if report is None:
-        note, facts = "no report yet", [("Membership", _membership(status, member))]
+        note = "no report yet"
+        facts = [("Membership", _membership(status, member))]
     else:
         source = "this window" if own else ago(members.ages[member])
         note = f"{source}, {'visible' if report.visible else 'hidden'}"

@@ -75,7 +75,8 @@ class Plot:
         if (layout := (axes, js.innerWidth, self._dark.matches)) != self._layout:
             if self._plot is not None:
                 self._plot.destroy()
-            self._layout, self._plot = layout, js.uPlot.new(self._options(axes), data, self._root)
+            self._plot = js.uPlot.new(self._options(axes), data, self._root)
+            self._layout = layout
         self._plot.setData(data)
 
     def _options(self, axes: Axes) -> Any:

@@ -16,7 +16,8 @@ from wraft.web import html as h
 
 def results(run: RunModel) -> h.Element:
     """One tile for each number, a summary, and the check of the last run."""
-    figures, names = run.figures(), ("rate", "p50", "p95", "p99", "max", "errors")
+    figures = run.figures()
+    names = ("rate", "p50", "p95", "p99", "max", "errors")
     summary = run.summary() or "This window has not run a benchmark yet."
     return h.div(
         h.dl((_tile(name, figures.get(name, NONE)) for name in names), class_="tiles"),

@@ -127,7 +127,9 @@ def _link(one: NodeId, other: NodeId, *, connected: bool) -> h.Element:
 
 
 def _message(controls: Controls, flight: Flight) -> h.Element:
-    message, now, left = flight.message, controls.world.now, 1.0
+    message = flight.message
+    now = controls.world.now
+    left = 1.0
     if flight.lost_at is not None:
         left = max(0, flight.lost_at - now) / (flight.lost_at - flight.sent + 1e-9)
     entries = message.entries if isinstance(message, AppendEntries) else ()
@@ -144,7 +146,8 @@ def _message(controls: Controls, flight: Flight) -> h.Element:
 
 
 def _member(controls: Controls, member: NodeId) -> h.Element:
-    world, select = controls.world, partial(setattr, controls, "selected", member)
+    world = controls.world
+    select = partial(setattr, controls, "selected", member)
     raft = world.raft(member)
     gap = 1 - timer(raft, world.now)
     return h.g(

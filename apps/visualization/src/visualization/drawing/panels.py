@@ -115,7 +115,12 @@ def _lesson(controls: Controls) -> h.Element:
     if (course := controls.player.course) is None:
         return _panel("lesson", "Try it yourself", h.p(_FREE), aria_live="polite")
     # The button stays while the lesson plays, because removing it would lose the keyboard focus.
-    label = "Playing …" if controls.playing else "Next lesson" if course.finished else "Continue"
+    if controls.playing:
+        label = "Playing …"
+    elif course.finished:
+        label = "Next lesson"
+    else:
+        label = "Continue"
     place, count = course.place
     bar = h.div(
         button(label, id="resume", class_="main", on_click=controls.resume),
@@ -129,8 +134,10 @@ def _lesson(controls: Controls) -> h.Element:
 
 def _member(controls: Controls) -> h.Element:
     """The state of the selected member, and what can be done to it and to the network."""
-    world, member = controls.world, controls.selected
-    raft, network = world.raft(member), world.network
+    world = controls.world
+    member = controls.selected
+    raft = world.raft(member)
+    network = world.network
 
     def act(label: str, kind: Kind, target: str = member, *, disabled: bool = False) -> h.Element:
         return button(label, disabled=disabled, on_click=lambda: controls.act(Action(kind, target)))

@@ -201,7 +201,8 @@ class World:
         handler = _HANDLERS.get(action.kind)
         if handler is not None:
             return handler(self, action)
-        network, target = self.network, action.target
+        network = self.network
+        target = action.target
         if action.kind == "heal":
             network.isolated.clear()
             network.group = frozenset()
@@ -212,9 +213,14 @@ class World:
         elif target not in MEMBERS:
             return None
         elif action.kind in ("cut", "join"):
-            (network.isolated.add if action.kind == "cut" else network.isolated.discard)(target)
+            if action.kind == "cut":
+                network.isolated.add(target)
+            else:
+                network.isolated.discard(target)
+        elif action.kind == "slow":
+            network.slow.add(target)
         else:
-            (network.slow.add if action.kind == "slow" else network.slow.discard)(target)
+            network.slow.discard(target)
         network.cut(self.now)
         return Event(self.now, target if target in MEMBERS else "", action)
 

@@ -43,7 +43,8 @@ def _on_split(_: Event, action: Action) -> Happening:
 
 def _on_write(event: Event, _: Action) -> Happening:
     assert isinstance(event, MemberStep)  # noqa: S101  (only a running member takes values)
-    me, after = name(event.member), event.after
+    me = name(event.member)
+    after = event.after
     if after.role is Role.LEADER:
         last = after.log[-1]
         text = f"The leader {me} adds {last.data.decode()} as entry {last.index} of its log, and "

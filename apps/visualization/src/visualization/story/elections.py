@@ -12,7 +12,9 @@ _ELECTION = "wraft.core._consensus.election"
 
 def on_timer(event: MemberStep) -> Iterator[Happening]:
     """Describe what a member does because its election timeout has expired."""
-    me, before, source = name(event.member), event.before, f"{_ELECTION}:campaign"
+    me = name(event.member)
+    before = event.before
+    source = f"{_ELECTION}:campaign"
     if before.role is Role.FOLLOWER:
         yield Happening(
             f"{me} has not heard from a leader for its whole election timeout. "
@@ -31,7 +33,10 @@ def on_timer(event: MemberStep) -> Iterator[Happening]:
 
 def on_request(event: MemberStep, sender: NodeId, message: RequestVote) -> Iterator[Happening]:
     """Describe how a member answers a request for a vote."""
-    me, candidate, before, after = name(event.member), name(sender), event.before, event.after
+    me = name(event.member)
+    candidate = name(sender)
+    before = event.before
+    after = event.after
     replies = [sent for sent in event.sent if isinstance(sent, VoteReply)]
     source = f"{_ELECTION}:on_request_vote"
     if not replies:
@@ -49,7 +54,9 @@ def on_request(event: MemberStep, sender: NodeId, message: RequestVote) -> Itera
 
 
 def _refusal(event: MemberStep, candidate: str, message: RequestVote) -> str:
-    me, before, after = name(event.member), event.before, event.after
+    me = name(event.member)
+    before = event.before
+    after = event.after
     no = f"{me} refuses {candidate}"
     if message.term < after.term or (message.pre and message.term == after.term):
         return f"{no}: it has already seen term {after.term}."
@@ -63,7 +70,9 @@ def _refusal(event: MemberStep, candidate: str, message: RequestVote) -> str:
 
 def on_reply(event: MemberStep, sender: NodeId, message: VoteReply) -> Iterator[Happening]:
     """Describe how a candidate counts a vote."""
-    me, before, after = name(event.member), event.before, event.after
+    me = name(event.member)
+    before = event.before
+    after = event.after
     if after.role is Role.LEADER and before.role is not Role.LEADER:
         text = f"{me} has the votes of a majority: it leads term {after.term}. It begins with an "
         text += "empty entry, and once that is committed, so is everything before it."

@@ -16,7 +16,10 @@ _REPLICATION = "wraft.core._consensus.replication"
 
 def on_append(event: MemberStep, sender: NodeId, message: AppendEntries) -> Iterator[Happening]:
     """Describe what a member does with a leader's message."""
-    me, leader, before, after = name(event.member), name(sender), event.before, event.after
+    me = name(event.member)
+    leader = name(sender)
+    before = event.before
+    after = event.after
     source = f"{_FOLLOWER}:on_append_entries"
     if message.term < after.term:
         text = f"{me} refuses {leader}, which still believes it leads term {message.term}. "
@@ -52,7 +55,10 @@ def on_reply(
     event: MemberStep, sender: NodeId, message: AppendReply, raft: Raft
 ) -> Iterator[Happening]:
     """Describe what a leader concludes from the reply of a follower."""
-    me, follower, before, after = name(event.member), name(sender), event.before, event.after
+    me = name(event.member)
+    follower = name(sender)
+    before = event.before
+    after = event.after
     source = f"{_REPLICATION}:advance_commit"
     if after.role is not Role.LEADER:
         return

@@ -48,7 +48,9 @@ def _describe_loss(flight: Flight) -> Happening:
 
 
 def _on_timer(event: MemberStep) -> Iterator[Happening]:
-    me, before, after = name(event.member), event.before, event.after
+    me = name(event.member)
+    before = event.before
+    after = event.after
     if after.role is Role.PRE_CANDIDATE:
         yield from elections.on_timer(event)
     elif before.role is Role.LEADER and after.role is not Role.LEADER:
@@ -64,7 +66,9 @@ def _on_timer(event: MemberStep) -> Iterator[Happening]:
 def _on_message(
     event: MemberStep, sender: NodeId, message: Message, raft: Raft
 ) -> Iterator[Happening]:
-    me, before, after = name(event.member), event.before, event.after
+    me = name(event.member)
+    before = event.before
+    after = event.after
     if after.term > before.term and before.role is Role.LEADER:
         text = f"{me} hears of term {after.term}. Its own term {before.term} is over, so it is no "
         yield Happening(f"{text}longer the leader.", "wraft.core._consensus.raft:_accept_term")
@@ -93,7 +97,8 @@ def _on_configuration(event: MemberStep) -> Iterator[Happening]:
     new = after.configuration
     if new == before.configuration or after.role is not Role.LEADER:
         return
-    me, source = name(event.member), "wraft.core._consensus.membership.changes:reconfigure"
+    me = name(event.member)
+    source = "wraft.core._consensus.membership.changes:reconfigure"
     if new.is_joint:
         text = f"{me} adds a joint configuration. From now on a decision needs two majorities: one "
         text += f"of {names(new.outgoing)}, and one of {names(new.voters)}."

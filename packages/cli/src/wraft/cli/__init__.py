@@ -3,7 +3,6 @@
 import gc
 import io
 import os
-import re
 import sys
 from collections.abc import Sequence
 from importlib.util import find_spec
@@ -12,7 +11,7 @@ from typing import Any, Final
 
 import click
 
-from wraft.cli.unstable.options import hide_secrets
+from wraft.cli.unstable.options import CLIENT_TOKEN, hide_secrets
 
 
 class Lazy(click.Command):
@@ -38,7 +37,7 @@ class Lazy(click.Command):
             suffix = "" if package in {"node", "coordination"} else f"[{package}]"
             advice = f"install wraft{suffix}, see docs/how_to/install.md"
             raise click.UsageError(f"`wraft {info_name}` needs wraft-{package}: {advice}")
-        if info_name in GROUPS["web"] and any(map(_TOKEN.search, args[0])):
+        if info_name in GROUPS["web"] and any(CLIENT_TOKEN.search(word) for word in args[0]):
             raise click.UsageError(f"`wraft {info_name}` takes no client token")
         command = self.load()
         if not gc.isenabled():  # See `main`.
@@ -89,8 +88,6 @@ GROUPS: Final = {
 
 COMMANDS: Final = {name: command for group in GROUPS.values() for name, command in group.items()}
 
-_TOKEN: Final = re.compile(r"wraft_[0-9a-f_]{20}")
-
 _NOT_ON_WINDOWS: Final = frozenset({"run", "lock", "doctor", "restore", "introducer"})
 """These need signals, Unix sockets or Unix users."""
 
@@ -120,7 +117,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     try:
         return int(_root.main(arguments, "wraft", standalone_mode=False) or 0)
     except click.ClickException as error:
-        error.show(message := io.StringIO())
+        message = io.StringIO()
+        error.show(message)
         sys.stderr.write(hide_secrets(message.getvalue()))
         return error.exit_code
     except click.Abort:  # Ctrl-C

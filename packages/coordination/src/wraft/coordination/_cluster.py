@@ -88,7 +88,8 @@ class Cluster:
 
         :raises OutcomeUnknown: only some of the keys may have been deleted. Call it again
         """
-        total, deleted = 0, MAX_DELETED
+        total = 0
+        deleted = MAX_DELETED
         while deleted == MAX_DELETED:
             try:
                 deleted = await self._connection.propose(Coordination.delete_prefix(prefix))

@@ -89,7 +89,8 @@ class Lease:
                         raise
                     await asyncio.sleep(self._ttl / _RETRIES_PER_TTL)
                 else:
-                    self._renewed_at, self.was_renewed = started, True
+                    self._renewed_at = started
+                    self.was_renewed = True
 
     async def wait_for_turn(self) -> Progress:
         """Wait until the claim is granted or gone, however long the cluster has no leader."""

@@ -148,8 +148,10 @@ class _MeteredProtocol(ServerProtocol):
     def events_received(self) -> list[Any]:
         events = super().events_received()
         for event in events:
-            if isinstance(event, Frame):
-                self.unpaid_frames += event.opcode in {Opcode.PING, Opcode.PONG} or not event.fin
+            if not isinstance(event, Frame):
+                continue
+            if event.opcode in {Opcode.PING, Opcode.PONG} or not event.fin:
+                self.unpaid_frames += 1
         return events
 
     def send_response(self, response: Response) -> None:
@@ -223,7 +225,8 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
 
     async def run(self) -> None:
         """Serve the WebSocket until it has closed."""
-        clients, started = self._clients, _now()
+        clients = self._clients
+        started = _now()
         connection = self._open()
         try:
             with contextlib.suppress(ConnectionClosed):
@@ -269,7 +272,10 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
         self._tcp.abort()
 
     def set_reading(self, *, is_reading: bool) -> None:
-        (self._tcp.resume_reading if is_reading else self._tcp.pause_reading)()
+        if is_reading:
+            self._tcp.resume_reading()
+        else:
+            self._tcp.pause_reading()
 
     def admit(self, max_frame_bytes: int | None = None) -> None:
         """The client is in its room: start the pings, and accept frames of this size."""
@@ -330,7 +336,9 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
     # ------------------------------------------------------------------------------------ its life
 
     def _open(self) -> ClientSocket:
-        clients, visitor, keeper = self._clients, self._visitor, self._clients.keeper
+        clients = self._clients
+        visitor = self._visitor
+        keeper = self._clients.keeper
         service = None
         if keeper is not None and visitor.wants_keeper:
             service = _keeper_service(keeper, clients.limits)

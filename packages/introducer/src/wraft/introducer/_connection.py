@@ -69,7 +69,8 @@ class ClientSocket:
 
     def put(self, frame: bytes) -> bool:
         """Queue a frame. Returns False if it does not fit."""
-        limits, size = self.service.limits, self._queue_bytes + len(frame)
+        limits = self.service.limits
+        size = self._queue_bytes + len(frame)
         if len(self._queue) >= limits.queue_frames or size > limits.queue_bytes:
             return False
         if self.waiting.bytes > _MAX_WAITING and size > 2 * limits.message_bytes:

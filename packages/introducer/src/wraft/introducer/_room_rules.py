@@ -237,7 +237,8 @@ class Introducer:
         others = dict(room)
         self.metrics.joins += 1
         room[join.member] = connection
-        connection.room, connection.member = join.room, join.member
+        connection.room = join.room
+        connection.member = join.member
         self._send(connection, encode(Welcome(list(others), list(self._ice_servers(join.member)))))
         joined = encode(Joined(join.member))
         for other in others.values():
@@ -274,7 +275,8 @@ class Introducer:
 
         A full introducer first evicts a connection of an address that has clearly more.
         """
-        limits, connections = self._limits, self._connections
+        limits = self._limits
+        connections = self._connections
         if len(connections) >= limits.connections:
             full = f"The introducer has reached its limit of {limits.connections} connections"
             excess = connections.find_excess(use)
@@ -305,7 +307,9 @@ class Introducer:
 
     def _charge(self, connection: ClientSocket, size: int, now: float) -> None:
         """Take a frame's cost from its client and its address. Reject it if too large or fast."""
-        limits, use, cost = self._limits, connection.address_use, token_cost(size)
+        limits = self._limits
+        use = connection.address_use
+        cost = token_cost(size)
         if size > limits.message_bytes:
             raise RejectionError(
                 Code.TOO_LARGE,
@@ -358,7 +362,8 @@ class Introducer:
 
     def _depart(self, connection: ClientSocket, reason: LeftReason) -> None:
         """Remove a connection from its room, and the room if it is empty then."""
-        name, member = connection.room, connection.member
+        name = connection.room
+        member = connection.member
         connection.room = connection.member = None
         if name is None or member is None:
             return

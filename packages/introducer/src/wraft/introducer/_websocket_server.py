@@ -126,7 +126,8 @@ class Server:
         return metrics
 
     async def __aenter__(self) -> Self:
-        settings, keeping = self._settings, self._settings.keeping
+        settings = self._settings
+        keeping = self._settings.keeping
         if keeping and not keeping.hosts and self._address[0] not in _LOOPBACK:
             raise KeeperError(
                 "a keeper that other machines can reach must know its host name, or another"

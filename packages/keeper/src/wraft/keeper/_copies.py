@@ -165,7 +165,8 @@ class Transaction:
         """
         owner = None if address is None else _checksum(address) & 0xFFFF
         self.take_space(COPY_BYTES + 2 * OWN_RESERVE, owner)
-        number, secret = secrets.randbits(63), secrets.token_bytes(32)
+        number = secrets.randbits(63)
+        secret = secrets.token_bytes(32)
         head = (number, secret, _encode(KeeperState()))
         row = (*head, _checksum(*head), 0, 0, OWN_RESERVE, self._today)
         self.database.execute(
@@ -294,7 +295,9 @@ class StoredCopy:
         self._execute("DELETE FROM keeper_entries WHERE number = ?", (self.number,))
         self._execute("DELETE FROM keeper_chunks WHERE number = ?", (self.number,))
         self._set_allowance(0)
-        self.state, self.used_bytes, self.incoming_bytes = KeeperState(is_closed=True), 0, 0
+        self.state = KeeperState(is_closed=True)
+        self.used_bytes = 0
+        self.incoming_bytes = 0
 
     def changed_row(self) -> tuple[object, ...] | None:
         counts = (self.used_bytes, self.incoming_bytes, self.allowance, self.day)
@@ -305,7 +308,8 @@ class StoredCopy:
 
     def scrub(self) -> None:
         """Read everything, to find damage while a member who can repair it is connected."""
-        snapshot, offset = self.state.snapshot, 0
+        snapshot = self.state.snapshot
+        offset = 0
         with suppress(RejectionError):
             while snapshot is not None and offset < snapshot.size:
                 if (data := self.chunk(snapshot.name, offset)) is None:
@@ -339,7 +343,9 @@ class StoredCopy:
 
         :raises RejectionError: there is no space, or the request needs damaged data
         """
-        state, used, incoming = self.state, self.used_bytes, self.incoming_bytes
+        state = self.state
+        used = self.used_bytes
+        incoming = self.incoming_bytes
         self._has_savepoint = False
         if isinstance(request, InstallSnapshot):
             self._snapshot_size = request.size

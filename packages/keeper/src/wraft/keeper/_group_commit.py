@@ -118,7 +118,7 @@ class GroupCommit:
             self._next_halving = now + _HALF_LIFE
             self._spent = {key: spent / 2 for key, spent in self._spent.items() if spent > 0.001}
         rooms = heapq.nsmallest(_MAX_JOBS, self._waiting, key=self._recent_seconds)
-        jobs = [*islice(chain.from_iterable(self._waiting[room] for room in rooms), _MAX_JOBS)]
+        jobs = list(islice(chain.from_iterable(self._waiting[room] for room in rooms), _MAX_JOBS))
         self.transactions += 1
         self._thread.submit(
             lambda: self._loop.call_soon_threadsafe(self._finish, jobs, self._run(jobs))
@@ -191,7 +191,8 @@ class GroupCommit:
 
         Copies age by this count, so a clock that jumps by years in either direction adds one day.
         """
-        database, date = self._database, int(time.time() // SECONDS_IN_DAY)
+        database = self._database
+        date = int(time.time() // SECONDS_IN_DAY)
         if self._counted is None or self._counted[0] != date:
             try:
                 database.begin(())

@@ -309,7 +309,8 @@ class KeeperServer:
 
     def _on_request(self, connection: "MemberConnection", room: _Room, frame: frames.Raft) -> None:
         try:
-            header, request = decode_header(frame.payload), decode_keeper_message(frame.payload)
+            header = decode_header(frame.payload)
+            request = decode_keeper_message(frame.payload)
         except UnsupportedVersion:
             raise _invalid("a message of another version") from None
         except MalformedMessage:
@@ -327,7 +328,8 @@ class KeeperServer:
             is_needless = connection.is_closed and isinstance(request, FetchLog)
             if copy is None or _describe(copy).keeper_id != keeper_id or is_needless:
                 return _describe(copy)
-            before, now = copy.state, time.monotonic()
+            before = copy.state
+            now = time.monotonic()
             copy.waited = now - room.refused_at
             try:
                 reply = copy.answer(room.keeper, connection.member, header, request, now)
@@ -392,7 +394,8 @@ class KeeperServer:
         request_bytes: int | None = None,
     ) -> None:
         """Run a job for a member. Its answer is `Copy`, unless the job is a request of Raft."""
-        weight, address = _REQUEST_BYTES + (request_bytes or 0), connection.address
+        weight = _REQUEST_BYTES + (request_bytes or 0)
+        address = connection.address
         if address is not None and self._pending[address] > _ADDRESS_PENDING_BYTES:
             raise RejectionError("limit", "Your network is sending too much. Try again later.")
         self._pending[address] += weight
@@ -425,7 +428,8 @@ class KeeperServer:
             # their leader. After reconnecting, the load balancer sends them all to one process.
             self._disconnect_all(room)
             return
-        room.keeper_id, room.is_closed = outcome.keeper_id, outcome.is_closed
+        room.keeper_id = outcome.keeper_id
+        room.is_closed = outcome.is_closed
         room.term = outcome.term
         receivers = [one for one in room.members.values() if one.is_greeted] if is_other else []
         if asker is not None and not asker.is_closed and asker not in receivers:
@@ -482,7 +486,9 @@ class KeeperServer:
 
     def _leave(self, connection: "MemberConnection") -> _Room | None:
         """Take a member out of its room. Return the room, if it was in one."""
-        room, connection.room, connection.is_closed = connection.room, None, True
+        room = connection.room
+        connection.room = None
+        connection.is_closed = True
         if room is not None:
             del room.members[connection.member]
             # As a job, because requests of this member may still wait.
@@ -550,7 +556,10 @@ class MemberConnection:
         was_held = self._pending > _PENDING_BYTES
         self._pending += weight
         if was_held != (self._pending > _PENDING_BYTES):
-            (self.socket.release if was_held else self.socket.hold)()
+            if was_held:
+                self.socket.release()
+            else:
+                self.socket.hold()
 
 
 def _delete(

@@ -129,7 +129,9 @@ def _check_files(main: Path, log: Path, index: Path) -> None:
         raise DamageFound("its write-ahead log is missing")
     # The index counts the committed frames of the log that has its salt: see SQLite's "WAL-mode
     # File Format". It is never synced, so after a power loss it can be behind, but not ahead.
-    header, frames, salt = _header(index), check_log(log), _header(log)[16:24]
+    header = _header(index)
+    frames = check_log(log)
+    salt = _header(log)[16:24]
     if frames < int.from_bytes(header[16:20], sys.byteorder) and header.startswith(salt, 32):
         raise DamageFound(f"its write-ahead log is cut off after page {frames}")
     if frames and not (main.exists() and main.stat().st_size):

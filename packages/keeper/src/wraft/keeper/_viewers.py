@@ -102,7 +102,8 @@ class Viewers:
 
     def on_fetch(self, viewer: ViewerConnection, request: frames.Fetch) -> None:
         """Accept a request from a viewer that has none pending."""
-        viewer.request, audience = request, self._rooms[viewer.room]
+        viewer.request = request
+        audience = self._rooms[viewer.room]
         if not request.waits or viewer.position != audience.position:
             audience.has_work.set()
 
@@ -131,17 +132,21 @@ class Viewers:
         now = self._loop.time()
         due: defaultdict[FetchLog, list[ViewerConnection]] = defaultdict(list)
         for viewer in tuple(audience.viewers):
-            request, is_other = viewer.request, viewer.position != position
+            request = viewer.request
+            is_other = viewer.position != position
             if request and keeper_id and (is_other or not request.waits):
                 due[FetchLog(request.after, MAX_FETCH_BYTES, request.offset)].append(viewer)
             elif request and (is_other or now - viewer.sent_at >= frames.VIEWER_HEARTBEAT):
-                viewer.position, viewer.sent_at = position, now
+                viewer.position = position
+                viewer.sent_at = now
                 viewer.send(heartbeat)
         for fetch, viewers in due.items():
             position, answer = await self._run(room, partial(_read, fetch))
             for viewer in viewers:
                 if answer is not None and viewer.request is not None:
-                    viewer.request, viewer.position, viewer.sent_at = None, position, now
+                    viewer.request = None
+                    viewer.position = position
+                    viewer.sent_at = now
                     viewer.send(answer)
         return sum(map(len, due.values()))
 
@@ -150,7 +155,8 @@ class Viewers:
         future: asyncio.Future[T | RejectionError] = self._loop.create_future()
         done = partial(resolve, future)
         self._jobs.add(Job(room, lambda transaction: read(transaction.peek(room)), done))
-        if isinstance(result := await future, RejectionError):
+        result = await future
+        if isinstance(result, RejectionError):
             raise result
         return result
 

@@ -185,10 +185,13 @@ class Keeper:
             self._leader = None
 
     def _hear(self, leader: NodeId, now: float, *, idle: bool) -> None:
-        self._leader, self._heard, self._idle = leader, now, idle
+        self._leader = leader
+        self._heard = now
+        self._idle = idle
 
     def _fetch(self, storage: KeeperStorage, request: FetchLog, now: float) -> FetchReply:
-        state, after = storage.state, request.after
+        state = storage.state
+        after = request.after
         entries: tuple[Entry, ...] = ()
         chunk = None
         if request.limit and after < state.base_index:
@@ -244,7 +247,9 @@ def _vote(storage: KeeperStorage, request: RequestVote) -> VoteReply:
 
 
 def _append(storage: KeeperStorage, request: AppendEntries) -> AppendReply | None:
-    state, prev, entries = storage.state, request.prev_log_index, request.entries
+    state = storage.state
+    prev = request.prev_log_index
+    entries = request.entries
     if not follow(entries, prev, request.prev_log_term):
         return None
     if entries and entries[-1].term > request.term:
@@ -280,7 +285,9 @@ def _store_chunk(storage: KeeperStorage, chunk: InstallSnapshot, overhead: int) 
     A reply with the offset ``size`` says that the keeper has this snapshot or a later one, or all
     entries that it covers.
     """
-    received, index, incoming = chunk.size, chunk.last_index, storage.state.incoming
+    received = chunk.size
+    index = chunk.last_index
+    incoming = storage.state.incoming
     # Otherwise members who take turns would discard each other's partial uploads.
     yields = incoming and incoming.index > index and _term_at(storage, index) == chunk.last_term
     if index > storage.state.base_index and not yields:

@@ -24,7 +24,8 @@ class Pace:
         """Count the work on this many values."""
         self._count += values
         if self._count >= _VALUES_PER_REPORT:
-            self._count, self.is_long = 0, True
+            self._count = 0
+            self.is_long = True
             self._on_progress()
 
     def add_bytes(self, data: bytes | memoryview) -> None:
@@ -35,7 +36,8 @@ class Pace:
 @contextmanager
 def long_step(on_progress: Callable[[], None]) -> Iterator[Pace]:
     """Pause the garbage collector, which would traverse a large State again and again."""
-    pace, was_enabled = Pace(on_progress), gc.isenabled()
+    pace = Pace(on_progress)
+    was_enabled = gc.isenabled()
     gc.disable()
     try:
         yield pace

@@ -286,7 +286,8 @@ def _commands(entry: Entry) -> tuple[bytes, ...]:
 
 def _entry_to_skip(restored: Restored, index: Index) -> Entry:
     """:raises OperationRefused: this member cannot skip it"""
-    member, last = restored.node_id, restored.base_index + len(restored.entries)
+    member = restored.node_id
+    last = restored.base_index + len(restored.entries)
     if not 0 < index <= last:
         raise OperationRefused(
             f"member {member} has no entry {index}, its last one is {last}: choose a member that "
@@ -310,7 +311,8 @@ def _entry_to_skip(restored: Restored, index: Index) -> Entry:
 def _record(restored: Restored, term: Term, entries: tuple[Entry, ...]) -> bytes:
     """Use a single record, so that a crash cannot leave a changed log in the old generation."""
     truncate_from = entries[0].index if len(entries) > 1 else 0
-    sequence, commit_index = restored.sequence + 1, restored.commit_index
+    sequence = restored.sequence + 1
+    commit_index = restored.commit_index
     before = restored.incarnation
     incarnation = Incarnation(
         before.memory_epoch,

@@ -102,7 +102,8 @@ class Metrics:
 
 def _metrics_of_status(status: Status) -> Iterator[Metric]:
     comparison = status.comparison
-    corrupt, mismatch = comparison.corrupt_members, comparison.mismatch
+    corrupt = comparison.corrupt_members
+    mismatch = comparison.mismatch
     for name, description, value in (
         ("term", "The current term, without its generation.", status.term % 2**GENERATION_BITS),
         ("leader", "1 on the leader.", int(status.role is Role.LEADER)),
@@ -210,7 +211,8 @@ async def _serve(
 async def _response(metrics: Metrics, node: Node[Any], request_line: bytes) -> bytes:
     method, _, rest = request_line.partition(b" ")
     path = rest.partition(b" ")[0].partition(b"?")[0] if method in (b"GET", b"HEAD") else b""
-    status, kind = "200 OK", "text/plain; charset=utf-8"
+    status = "200 OK"
+    kind = "text/plain; charset=utf-8"
     if path == b"/metrics":
         kind, text = CONTENT_TYPE_PLAIN_0_0_4, generate_latest(metrics).decode()
     elif path in (b"/healthz", b"/readyz"):

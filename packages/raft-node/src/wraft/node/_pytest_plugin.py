@@ -85,7 +85,8 @@ def pytest_timeout_set_timer(item: pytest.Item, settings: Any) -> Generator[None
     result = yield
     if settings.method == "signal" and "raft_cluster" in getattr(item, "fixturenames", ()):
         clusters = item.stash.setdefault(_CLUSTERS, Clusters())
-        if callable(handler := signal.getsignal(signal.SIGALRM)):
+        handler = signal.getsignal(signal.SIGALRM)
+        if callable(handler):
             signal.signal(signal.SIGALRM, partial(clusters.on_alarm, handler))
     return result
 
@@ -119,7 +120,8 @@ def raft_cluster(
     """
     from wraft.node.testing import LocalCluster  # noqa: PLC0415  pytest always loads this module
 
-    item, test = request.node, request.node.obj
+    item = request.node
+    test = request.node.obj
     has_asyncio = item.get_closest_marker("asyncio") and "asyncio_mode" in request.config.option
     is_async = inspect.iscoroutinefunction(test) or hasattr(test, "hypothesis")
     if not (has_asyncio or "anyio_backend" in request.fixturenames) or not is_async:

@@ -46,7 +46,8 @@ def unfinished_entry(directory: Path) -> int:
 
     If the member is applying a backlog, this waits until it pauses and can answer a request.
     """
-    progress, end = _read(directory), time.monotonic() + STUCK_AFTER
+    progress = _read(directory)
+    end = time.monotonic() + STUCK_AFTER
     while progress[0] and time.monotonic() < end:
         time.sleep(0.02)
         before, progress = progress, _read(directory)
@@ -90,7 +91,8 @@ def watch_applying(directory: Path) -> Iterator[memoryview | None]:
 
 
 def _watch(applying: memoryview, directory: Path, stop: threading.Event) -> None:
-    before, reported = (0, 0), 0
+    before = (0, 0)
+    reported = 0
     while not stop.wait(2 * STUCK_AFTER):
         index, count = applying
         if (index, count) == before and index > reported:

@@ -127,7 +127,8 @@ class LocalCluster(Generic[S_co]):
             serve_introducer(keep=str(self._directory / f"keeper-{number}"))
             for number in range(keepers)
         ]
-        self._servers, self._clients = AsyncExitStack(), AsyncExitStack()
+        self._servers = AsyncExitStack()
+        self._clients = AsyncExitStack()
         self._addresses: dict[int, str] = {}
         """The most recent TCP address of each member."""
         self._keeper_parts: dict[int, KeeperTransport] = {}

@@ -118,10 +118,16 @@ def _plain(value: object, attributes: Mapping[str, Any]) -> str | float | None:
     if is_time_field and isinstance(value, (datetime.datetime, datetime.time)):
         # A browser rejects a time zone, and seconds unless the field has a `step`.
         step = str(attributes.get("step") or "")
-        unit = "seconds" if step.isdigit() else "milliseconds" if step else "minutes"
+        if step.isdigit():
+            unit = "seconds"
+        elif step:
+            unit = "milliseconds"
+        else:
+            unit = "minutes"
         return value.replace(tzinfo=None).isoformat(timespec=unit)
     with suppress(TypeError):
-        if isinstance(plain := msgspec.to_builtins(value), (str, int, float)):
+        plain = msgspec.to_builtins(value)
+        if isinstance(plain, (str, int, float)):
             return plain
     return None
 

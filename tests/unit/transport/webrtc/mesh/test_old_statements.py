@@ -91,10 +91,11 @@ def _frames_made_of(sender: str, frame: dict[str, Any]) -> Iterator[tuple[str, o
     """What an introducer can tell whom, after a member has sent it this frame."""
     if frame["type"] == "signal":
         yield frame["to"], {"type": "signal", "sender": sender, "body": frame["body"]}
-    for value in frame.values() if frame["type"] == "join" else ():
-        yield sender, {"type": "elsewhere", "start": value}
-        refusal = {"type": "refused", "code": "superseded", "message": "!", "fatal": False}
-        yield sender, {**refusal, "by": value}
+    if frame["type"] == "join":
+        for value in frame.values():
+            yield sender, {"type": "elsewhere", "start": value}
+            refusal = {"type": "refused", "code": "superseded", "message": "!", "fatal": False}
+            yield sender, {**refusal, "by": value}
 
 
 @each_way

@@ -10,10 +10,14 @@ import click
 Decorator: TypeAlias = Callable[[Callable[..., Any]], Callable[..., Any]]
 
 PORT: Final = click.IntRange(0, 65535)
+CLIENT_TOKEN: Final = re.compile(r"wraft_[0-9a-f_]{20,}")
+"""Also matches a truncated token. wraft-core and wraft-transport-common repeat the pattern in their
+`_redaction` modules, because none of the three packages depends on another."""
+
 _SEVERAL: Final = " ..."
 _NEGATIVE_NUMBER: Final = re.compile(r"-[\d.]+")
 _SECRET: Final = re.compile(
-    r"wraft_[0-9a-f_]{20,}"  # a client token
+    f"{CLIENT_TOKEN.pattern}"
     r"|view[a-z2-7]{26,}"  # a view key, whose secret comes first
     r"|(?<![0-9a-f])(?<!sha256:)[0-9a-f]{32,}"  # a cluster key, or a secret of the introducer
     r"|(?<=token=)[\w.-]+|(?<=:)[^\s:/@]+(?=@)",  # a token or password in a URL
@@ -72,6 +76,6 @@ class Command(click.Command):
             elif not needs_value and metavars.get(current, "").endswith(_SEVERAL):
                 expanded.append(current)
             expanded.append(word)
-        unknown = {word.partition("=")[0] for word in words if word.startswith("-")} - {*metavars}
+        unknown = {word.partition("=")[0] for word in words if word.startswith("-")} - set(metavars)
         ctx.ignore_unknown_options = all(map(_NEGATIVE_NUMBER.fullmatch, unknown))
         return super().parse_args(ctx, expanded + args[len(words) :])

@@ -29,7 +29,8 @@ def on_pauses_measured(raft: RaftState, item: PausesMeasured) -> None:
 
 def keep_alive(raft: RaftState, now: float) -> list[Send]:
     """Return the messages to send, given that this member has been busy since ``raft.now``."""
-    blocked, raft.now = now - raft.now, now
+    blocked = now - raft.now
+    raft.now = now
     raft.pending_writes.last_progress += blocked
     if (leadership := raft.leadership) is not None:
         was_idle, raft.idleness.is_idle = raft.idleness.is_idle, True

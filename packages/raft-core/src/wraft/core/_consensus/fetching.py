@@ -62,7 +62,7 @@ def on_peers_changed(raft: RaftState) -> None:
         del raft.keepers.downloads[gone]
     new = tuple(keeper for keeper in raft.keepers.connected if keeper not in earlier)
     # With no other keeper to choose from, asking for entries immediately saves a round trip.
-    is_only_source = len(new) == 1 and raft.configuration.all_voters <= {*new}
+    is_only_source = len(new) == 1 and raft.configuration.all_voters <= set(new)
     limit = raft.config.max_append_bytes if is_only_source else 0
     if raft.configuration.keepers.intersection(new):
         poll(raft, limit)
@@ -118,13 +118,14 @@ def _on_voter_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
         if following is not None and current.request in (None, reply.request):
             if current.source is None or reply.request.limit:
                 current.advanced_at = raft.now
-            current.source, current.request = keeper, following
+            current.source = keeper
+            current.request = following
             raft.send((keeper,), following)
             raft.reset_election_timer()
         return
     if keeper == current.source:
         current.source = current.request = None
-        others = sorted({*raft.keepers.connected} - current.free - {keeper})
+        others = sorted(set(raft.keepers.connected) - current.free - {keeper})
         if others:  # Their replies were of no use while this one was ahead.
             raft.send(tuple(others), FetchLog(raft.commit_index))
     _count(raft, current, keeper, reply)
@@ -189,7 +190,9 @@ def _lacks_committed(raft: RaftState, keeper: NodeId, reply: FetchReply) -> bool
 
 def _take(raft: RaftState, keeper: NodeId, reply: FetchReply) -> FetchLog | None:
     """Accept the entries or the chunk in a reply. Return the request for what follows."""
-    log, after, limit = raft.log, reply.request.after, raft.config.max_append_bytes
+    log = raft.log
+    after = reply.request.after
+    limit = raft.config.max_append_bytes
     if reply.chunk is not None:
         return _take_chunk(raft, keeper, reply.chunk)
     if reply.entries and reply.after_term is not None and log.term_at(after) == reply.after_term:
@@ -327,14 +330,17 @@ def _extend(raft: RaftState, keeper: NodeId, download: Download, reply: FetchRep
         if snapshot is None:
             return False
         download.log = Log(base_index=snapshot.index, base_term=snapshot.term)
-        download.snapshot, download.incoming = snapshot, None
+        download.snapshot = snapshot
+        download.incoming = None
         download.voters = snapshot.configuration.all_voters
     return True
 
 
 def _take_download(raft: RaftState, download: Download, term: Term) -> None:
     """Adopt the signed log. It names the keeper, so adopt its ``term`` too, and poll it again."""
-    log, snapshot, raft.survivor = download.log, download.snapshot, download.header.survivor
+    log = download.log
+    snapshot = download.snapshot
+    raft.survivor = download.header.survivor
     if snapshot is not None and raft.log.term_at(snapshot.index) != snapshot.term:
         raft.install(snapshot)
     raft.become_follower(max(raft.term, log.last_term, term), None)

@@ -34,7 +34,9 @@ def on_append_entries(raft: RaftState, sender: NodeId, message: AppendEntries) -
     """
     if not _recognize_leader(raft, sender, message):
         return
-    log, prev, entries = raft.log, message.prev_log_index, message.entries
+    log = raft.log
+    prev = message.prev_log_index
+    entries = message.entries
     last = prev + len(entries)
 
     # Rule 2: the log must contain the previous entry.

@@ -368,7 +368,7 @@ INPUT_HANDLERS: Final[dict[type, Callable[[Raft, Any], None]]] = {
 # --- the end of a step: one write, the messages, and the entries to apply -------------------------
 
 
-def take_output(raft: RaftState) -> Output:  # noqa: C901, PLR0912 - the hot path
+def take_output(raft: RaftState) -> Output:
     """Return the step's changes and the messages that its handlers queued, and clear them."""
     if raft.commit_index >= raft.uncommitted_configuration:
         raft.commit_configuration()
@@ -378,11 +378,7 @@ def take_output(raft: RaftState) -> Output:  # noqa: C901, PLR0912 - the hot pat
     write = _next_write(raft)
     out = Output(pending.save_deadline, write)
     if raft.sends:
-        out.sends, raft.sends = raft.sends, []
-        if write is None:
-            for send in out.sends:
-                if send.after:
-                    send.after = pending.last_write
+        _take_sends(raft, out)
     if raft.applied_index < raft.commit_index and raft.applied_index < pending.durable_index:
         _take_applicable(raft, out)
     if raft.incoming is not None and raft.incoming.index <= raft.commit_index:
@@ -393,17 +389,29 @@ def take_output(raft: RaftState) -> Output:  # noqa: C901, PLR0912 - the hot pat
         out.answers, raft.answers = raft.answers, []
     if not raft.is_routine:
         _take_changes(raft, out)
+    out.deadline = min(out.deadline, _deadline_of_role(raft))
+    return out
+
+
+def _deadline_of_role(raft: RaftState) -> float:
+    """Return when a leader must send again, or when another member's election timer expires."""
     leadership = raft.leadership
     if leadership is not None:
-        out.deadline = min(
-            leadership.heartbeat_deadline,
-            leadership.notice_deadline,
-            leadership.batch_deadline,
-            out.deadline,
+        return min(
+            leadership.heartbeat_deadline, leadership.notice_deadline, leadership.batch_deadline
         )
-    elif raft.leader is not None or raft.keepers.connected or election.campaigns(raft):
-        out.deadline = min(raft.election_deadline, out.deadline)
-    return out
+    if raft.leader is not None or raft.keepers.connected or election.campaigns(raft):
+        return raft.election_deadline
+    return inf
+
+
+def _take_sends(raft: RaftState, out: Output) -> None:
+    """Add the messages. If this step writes nothing, durable ones wait for the latest write."""
+    out.sends, raft.sends = raft.sends, []
+    if out.write is None:
+        for send in out.sends:
+            if send.after:
+                send.after = raft.pending_writes.last_write
 
 
 def _take_changes(raft: RaftState, out: Output) -> None:
@@ -493,7 +501,8 @@ def _take_applicable(raft: RaftState, out: Output) -> None:
     if not raft.code.can_apply:
         return
     if raft.snapshot is not None and raft.applied_index < raft.snapshot.index:
-        out.install, raft.is_routine = raft.snapshot, False
+        out.install = raft.snapshot
+        raft.is_routine = False
         raft.applied_index = raft.snapshot.index
     limit = min(raft.commit_index, raft.pending_writes.durable_index)
     out.apply = raft.log.slice(raft.applied_index + 1, limit + 1)

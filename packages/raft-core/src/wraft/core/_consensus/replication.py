@@ -7,6 +7,7 @@ from typing import Final
 
 from wraft.core._consensus import reads, snapshots
 from wraft.core._consensus.effects import Unreachable
+from wraft.core._consensus.extension_state import FastQuorum
 from wraft.core._consensus.extensions import amnesia, clones, keepers, thrifty
 from wraft.core._consensus.progress import PROBE, REPLICATE, SNAPSHOT, PeerProgress
 from wraft.core._consensus.quorum import quorum_reached
@@ -70,7 +71,7 @@ def on_append_reply(raft: RaftState, sender: NodeId, message: AppendReply) -> No
 def advance_commit(raft: RaftState, leadership: Leadership) -> None:
     """Commit what a quorum has, if it ends in the current term (paper, 5.4.2 and figure 8)."""
     reached = quorum_reached(raft, leadership, raft.pending_writes.durable_index, _MATCH_INDEX)
-    if reached > raft.commit_index and raft.log.term_at(index := int(reached)) == raft.term:
+    if reached > raft.commit_index and raft.log.term_at(int(reached)) == raft.term:
         # Other commits cannot affect membership. Learners are reconsidered at each heartbeat.
         committed = raft.commit_index
         if (
@@ -79,7 +80,7 @@ def advance_commit(raft: RaftState, leadership: Leadership) -> None:
             or leadership.change
         ):
             leadership.reconsider = True
-        raft.commit_index = index
+        raft.commit_index = int(reached)
         leadership.notice_deadline = raft.now + (raft.config.thrifty_delay or COMMIT_NOTICE_DELAY)
         if (fast := leadership.thrifty) is not None:
             if raft.now - fast.committed_at > raft.config.heartbeat_interval:
@@ -112,7 +113,7 @@ def on_connected(raft: RaftState, leadership: Leadership, peers: frozenset[NodeI
 # --- messages -----------------------------------------------------------------------------------
 
 
-def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> None:  # noqa: C901, PLR0912 - the hot path: no more calls
+def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> None:
     """Send each peer the entries it lacks, if its window allows, and a heartbeat if one is due.
 
     Peers with the same ``next_index`` share a message. A thrifty leader holds some of them back.
@@ -128,6 +129,21 @@ def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> No
         lacking = thrifty.start_sending(raft, leadership, fast, to_all=heartbeat or notice)
         if lacking is not None:  # Nothing is held back in this step.
             asked, fast = lacking.union(asked), None
+    _send_to_peers(raft, leadership, asked, fast, heartbeat=heartbeat, notice=notice)
+    if fast and not thrifty.hold_back(raft, leadership, fast):
+        replicate(raft, leadership, heartbeat=False)
+
+
+def _send_to_peers(
+    raft: RaftState,
+    leadership: Leadership,
+    asked: Collection[NodeId],
+    fast: FastQuorum | None,
+    *,
+    heartbeat: bool,
+    notice: bool,
+) -> None:
+    """Send each peer a snapshot, entries or an empty message, unless ``fast`` holds it back."""
     log = raft.log
     behind: dict[Index, list[NodeId]] = {}
     empty: dict[Index, list[NodeId]] = {}
@@ -148,11 +164,8 @@ def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> No
             empty.setdefault(next_index, []).append(peer)
     while behind:
         _send_missing(raft, leadership, behind)
-    if empty:
-        for next_index, peers in empty.items():
-            send_empty(raft, leadership, peers, next_index)
-    if fast and not thrifty.hold_back(raft, leadership, fast):
-        replicate(raft, leadership, heartbeat=False)
+    for next_index, peers in empty.items():
+        send_empty(raft, leadership, peers, next_index)
 
 
 def _receivers_of_heartbeat(raft: RaftState, leadership: Leadership) -> Collection[NodeId]:

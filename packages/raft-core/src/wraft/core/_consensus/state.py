@@ -704,9 +704,11 @@ class PendingWrites:
         """Start a write that contains all changes so far."""
         self.last_write += 1
         if self.replaces_all:
-            self._newest_checkpoint, self.replaces_all = self.last_write, False
+            self._newest_checkpoint = self.last_write
+            self.replaces_all = False
         if self.hard_state:
-            self._hard_state_write, self.hard_state = self.last_write, False
+            self._hard_state_write = self.last_write
+            self.hard_state = False
             self.writes_hard_state = True
         self.commit_index = commit_index
         self.configuration_index = configuration_index

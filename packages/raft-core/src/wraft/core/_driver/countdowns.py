@@ -33,7 +33,8 @@ class Countdowns:
     def update(self, timeline: Timeline, now: float) -> None:
         """Start the countdowns of new timers, and bring ``expired`` up to date."""
         self._start_new(timeline, now)
-        timers, heap = timeline.timers, self._heap
+        timers = timeline.timers
+        heap = self._heap
         if len(heap) > 2 * len(timers):
             heap[:] = [item for item in heap if item[1] in timers]
             heapify(heap)
@@ -49,7 +50,9 @@ class Countdowns:
     def _start_new(self, timeline: Timeline, now: float) -> None:
         new: Iterable[int] = range(self._first_unseen, timeline.next_timer)
         if timeline is not self._timeline:  # After a repair, a number may mean another timer.
-            self._timeline, self._heap, self.expired = timeline, [], []
+            self._timeline = timeline
+            self._heap = []
+            self.expired = []
             new = timeline.timers
         self._first_unseen = timeline.next_timer
         for number in new:

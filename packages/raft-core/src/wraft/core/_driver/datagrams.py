@@ -113,7 +113,9 @@ class DatagramRouter(Timed):
 
     def _route(self, datagram: Datagram) -> tuple[AbstractSet[NodeId], Datagram]:
         """Return a datagram's next hops, and the form in which to send it to them."""
-        raft, sender, to = self._raft, datagram.sender, datagram.to
+        raft = self._raft
+        sender = datagram.sender
+        to = datagram.to
         peers = raft.connected & raft.configuration.replicas
         if to in peers:
             return {to}, Datagram(datagram.data, sender)

@@ -76,7 +76,8 @@ class PeerHeaders:
         own = own_header(self._raft)
         if own == self._own:
             return False
-        self._own, self.encoded = own, encode_header(own)
+        self._own = own
+        self.encoded = encode_header(own)
         self.accepted.clear()  # Other peers may be acceptable now.
         return True
 
@@ -96,7 +97,8 @@ class PeerHeaders:
         :raises WrongApp: this member has no cluster, and the peer's belongs to another app
         """
         raft = self._raft
-        header, own = decode_header(payload), own_header(raft)
+        header = decode_header(payload)
+        own = own_header(raft)
         self.accepted.pop(peer, None)  # If the peer reverts to that header, check it again.
         # After a reconnection, inputs that are still queued may change what ``raft`` has.
         known = self._received.get(peer, None if peer in raft.headers else NO_HEADER)

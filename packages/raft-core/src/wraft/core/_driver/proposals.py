@@ -202,9 +202,8 @@ class Proposals(Timed):
         :raises TooLarge: nothing was added
         :raises Overloaded: too much is pending; nothing was added
         """
+        require_proposable(command, self._sender)
         size = len(command)
-        if size > self._batch_bytes:  # Saves a call for nearly all commands.
-            require_proposable(command, self._sender)
         if len(self.pending) >= self._limit:
             raise Overloaded("proposals", self._limit)
         if self._bytes + size > self._max_bytes and self.pending:
@@ -218,8 +217,7 @@ class Proposals(Timed):
         expires = now + timeout
         self.pending[request] = _Pending(size, expires, done)
         self.waiting.append(command)
-        if expires < self.deadline:  # Saves a call for nearly all commands.
-            self.wake_at(expires)
+        self.wake_by(expires)
         return request
 
     def add_many(
@@ -237,7 +235,8 @@ class Proposals(Timed):
 
         :param sender: overrides the default sender
         """
-        count, size = len(commands), sum(map(len, commands))
+        count = len(commands)
+        size = sum(map(len, commands))
         requests = range(self._next, self._next + count)
         if not count:
             done([])
@@ -297,7 +296,8 @@ class Proposals(Timed):
         :param proposed_at: the state's number of applied commands, see ``SessionCommands``
         """
         waiting = self.waiting
-        first, sender = self._next - len(waiting), ""
+        first = self._next - len(waiting)
+        sender = ""
         if first in self._alone:
             count, sender = self._alone.pop(first)
             commands = tuple(waiting[:count])
@@ -369,7 +369,7 @@ class Proposals(Timed):
         return self._last_held
 
     def _take_held(self, is_wanted: Callable[[_Held], bool]) -> list[_Held]:
-        return [self._held.pop(key) for key, held in [*self._held.items()] if is_wanted(held)]
+        return [self._held.pop(key) for key, held in list(self._held.items()) if is_wanted(held)]
 
     def _expire_held(self, now: float) -> None:
         for held in self._take_held(lambda held: held.expires <= now):
@@ -569,6 +569,6 @@ class Proposals(Timed):
         return item
 
     def _drop_closed_batches(self) -> None:
-        for first, batch in [*self._batches.items()]:
+        for first, batch in list(self._batches.items()):
             if self.pending.keys().isdisjoint(batch.requests):
                 del self._batches[first]

@@ -128,19 +128,23 @@ class Throttle(Timed):
         room = self.window - sum(batch.commands for batch in in_flight.values())
         admitted = []
         while self._queue and room > 0:
-            queued = self._dequeue(oldest := next(iter(self._queue)))
+            oldest = next(iter(self._queue))
+            queued = self._dequeue(oldest)
             in_flight[oldest] = _InFlight(queued.commands, now + _LOST_AFTER)
             room -= queued.commands
             admitted += queued.attempts
         while (
             self._queued_commands > self._max_queued or self._queued_bytes > MAX_UNCOMMITTED_BYTES
         ):
-            queued = self._dequeue(newest := next(reversed(self._queue)))
+            newest = next(reversed(self._queue))
+            queued = self._dequeue(newest)
             self._reject([Answer(newest, OVERLOADED)] * len(queued.attempts))
         if self._queue:
             self.wake_at(min(batch.expires for batch in in_flight.values()))
         else:
-            self.deadline, self._max_queued, self._sample = inf, MAX_PENDING, _Sample()
+            self.deadline = inf
+            self._max_queued = MAX_PENDING
+            self._sample = _Sample()
         return admitted
 
 

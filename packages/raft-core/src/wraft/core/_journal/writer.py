@@ -61,7 +61,8 @@ class JournalWriter:
     def write_digest(self, index: Index, digest: Digest, done: Done) -> None:
         """Store the digest of the state after entry ``index``."""
         self._sequence += 1
-        parts, failed_count = digest.recorded_parts(), digest.failed_count
+        parts = digest.recorded_parts()
+        failed_count = digest.failed_count
         record = encode_record(DigestRecord(self._sequence, index, parts, failed_count))
         self.compaction.on_record(len(record))
         self._storage.append(record, done, sync=False)
@@ -147,7 +148,8 @@ class Compaction:
         self._max_bytes = max(SNAPSHOT_BYTES, size) * self._factor
         self._checked_at = self._postponed_at = 0
         self._is_short_of_space = False
-        self.is_slow, self._slow_seconds = False, 0.0
+        self.is_slow = False
+        self._slow_seconds = 0.0
 
     def is_due(self, applied_index: Index) -> bool:
         """Whether to take a snapshot of the state at ``applied_index``."""
@@ -168,7 +170,8 @@ class Compaction:
         Either way, the next snapshot is due once the journal has grown by the same amount again.
         """
         self._postponed_at = self._record_bytes
-        self.is_slow, self._slow_seconds = False, 0.0
+        self.is_slow = False
+        self._slow_seconds = 0.0
         try:
             data = machine.snapshot()
         except Exception as error:  # noqa: BLE001 - the user's code

@@ -81,7 +81,8 @@ def _describe_growing_cluster(status: Status) -> FaultTolerance:
     windows = {
         node for node in members if status.peers.voter_priorities.get(node, PROCESS) < PROCESS
     }
-    present, target = len(members), status.configuration.target_size
+    present = len(members)
+    target = status.configuration.target_size
     here = f"{min(present, target)} of {target} members here"
     if windows and windows != members:
         message = (
@@ -105,7 +106,8 @@ def _describe_recovering_member(status: Status) -> FaultTolerance:
 
 
 def _describe_lagging_members(status: Status) -> FaultTolerance:
-    voters, lagging = len(status.voters), status.peers.lagging_members
+    voters = len(status.voters)
+    lagging = status.peers.lagging_members
     present = set(status.voters) & {status.node_id, *status.connected}
     verb = "does" if len(lagging) == 1 else "do"
     here = f"{len(present)} of {voters} members here, but {', '.join(lagging)} {verb} not keep up"

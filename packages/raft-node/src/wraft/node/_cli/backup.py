@@ -65,7 +65,8 @@ def restore(options: Options, file: Path, name: str | None, *, alone: bool) -> N
             raise DataDirectoryRefused(
                 f"{path} already contains a member: move it away, or use a new directory"
             )
-        storage, by = StoppedMember(directory, identity).storage, describe_user(os.getuid())
+        storage = StoppedMember(directory, identity).storage
+        by = describe_user(os.getuid())
         new = asyncio.run(
             restore_backup(
                 saved.data,

@@ -95,7 +95,8 @@ def run(
         if skip:
             (member.directory.path / APPLYING).unlink(missing_ok=True)
             token = _survivor_token(survivor.cluster, skip, node_id, end)
-            (write_notice if options.json else write_line)(
+            write = write_notice if options.json else write_line
+            write(
                 f"SKIPPED: entry {numbers}. Run this on each other member. It checks that no write "
                 f"is lost.\n  wraft {command} --survivor {token} --data DIRECTORY"
             )

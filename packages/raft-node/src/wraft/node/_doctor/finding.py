@@ -47,7 +47,7 @@ def examine_report(report: Report) -> Iterator[Finding]:
 
 def _advice_without_majority(status: Status) -> str:
     """Return advice if a majority of the voters is gone and they are not keepers, or else ""."""
-    lost = sorted({*status.voters} - {status.node_id, *status.connected})
+    lost = sorted(set(status.voters) - {status.node_id, *status.connected})
     if status.keepers or status.leader is not None or 2 * len(lost) <= len(status.voters):
         return ""
     return (
@@ -63,7 +63,7 @@ def check_cluster(report: Report) -> Finding:
     level, summary = describe_fault_tolerance(status)
     if status.peers.other_clusters:
         return _describe_other_clusters(status)
-    lost = sorted({*status.voters} - {status.node_id, *status.connected})
+    lost = sorted(set(status.voters) - {status.node_id, *status.connected})
     if advice := _advice_without_majority(status) or _advice_for_missing(status, report.keepers):
         pass
     elif status.configuration.awaits_voters:
@@ -242,7 +242,7 @@ def check_keepers(keepers: Sequence[KeeperInfo], status: Status) -> Iterator[Fin
 
 def _advice_for_missing(status: Status, keepers: Sequence[KeeperInfo]) -> str:
     """Return advice about voting keepers that are not connected, or "" if there are none."""
-    lost = {*status.keepers} - {*status.connected}
+    lost = set(status.keepers) - set(status.connected)
     if not lost:
         return ""
     if len(keepers) < len(status.keepers):

@@ -92,11 +92,13 @@ async def _look_for_cluster(node: Node[Any], transport: Transport, size: int, en
         transport.choose_peers(None, accept_others=True)  # A new member only waits for voters.
     connect_deadline = (clock() + min(end, clock() + 2 * CONNECT_TIMEOUT)) / 2
     listen = SystemRandom().uniform(*LISTEN_SECONDS)
-    quiet_since, connected = clock(), node.status().connected
+    quiet_since = clock()
+    connected = node.status().connected
     while not _is_decided(status := node.status()):
         obstacle = _obstacle(status, transport, size, wait_for_peers=clock() < connect_deadline)
         if obstacle is not None or status.connected != connected:
-            quiet_since, connected = clock(), status.connected
+            quiet_since = clock()
+            connected = status.connected
         if obstacle is None and (not connected or clock() >= quiet_since + listen):
             return
         if clock() >= end:
@@ -123,12 +125,14 @@ def _obstacle(
             return (
                 f"cannot check for an existing cluster without the introducer. {' '.join(errors)}"
             )
-        for keeper in part.keepers if isinstance(part, KeeperTransport) else ():
-            if not keeper.connected:
-                why = keeper.error or "It is not connected."
-                return (
-                    f"cannot check for an existing cluster without the keeper {keeper.url}. {why}"
-                )
+        if isinstance(part, KeeperTransport):
+            for keeper in part.keepers:
+                if not keeper.connected:
+                    why = keeper.error or "It is not connected."
+                    return (
+                        "cannot check for an existing cluster "
+                        f"without the keeper {keeper.url}. {why}"
+                    )
     for peer, error in status.peers.incompatible.items():
         return f"{peer} may already be in one: {error}"
     # Windows do not become voters while a process is a member.

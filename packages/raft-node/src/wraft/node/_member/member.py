@@ -162,14 +162,17 @@ class Member(Generic[S_co]):
         self.transport = _transport(network, transport, self._keys, data_directory, on_event)
         self.client_server = ClientServer(partial(handle_request, self, in_program=True))
         """Serves programs that are not members."""
-        self._state, self._storage = state, storage
+        self._state = state
+        self._storage = storage
         self.data_directory = None if data_directory is None else Path(data_directory)
         self._new_id = _new_id(node_id, name, self.data_directory)
         if data_directory is None and storage is None:
             # If it bootstraps the cluster, it then yields its vote to a process that stores.
             config = replace(config or Config(), voter_priority=0)
         self._wall_clock = wall_clock
-        self._config, self._metrics, self._checks = config, metrics, checks
+        self._config = config
+        self._metrics = metrics
+        self._checks = checks
         self._exit = AsyncExitStack()
         self.started = time.monotonic()
 
@@ -181,7 +184,9 @@ class Member(Generic[S_co]):
         :raises RaftError: see `Node` and `Node.__aenter__`
         """
         async with AsyncExitStack() as stack:
-            storage, applying, directory = self._storage, None, None
+            storage = self._storage
+            applying = None
+            directory = None
             identity = Identity(
                 node_id=self._new_id,
                 cluster_name=cluster_name(self._keys[-1]),
@@ -202,7 +207,8 @@ class Member(Generic[S_co]):
 
             def keep_corrupt(corrupt: CorruptState) -> None:
                 if directory is not None:
-                    cluster, state = self.node.status().cluster, self.state_reference
+                    cluster = self.node.status().cluster
+                    state = self.state_reference
                     directory.keep_corrupt(BackupFile.create(cluster, state, corrupt.backup))
 
             is_stored = storage is not None
@@ -312,7 +318,8 @@ def _keep_code(
     node: Node[Any], kind: type, directory: DataDirectory, stack: AsyncExitStack
 ) -> None:
     """Copy the State's code once the cluster uses it, in case it is edited without a release."""
-    releases, is_kept = releases_of(kind), False
+    releases = releases_of(kind)
+    is_kept = False
 
     def on_status(_: object) -> None:
         nonlocal is_kept

@@ -133,7 +133,8 @@ class Propose(Request[bytes], frozen=True):
         caller.check_propose()
 
     async def run(self, member: AnyMember, caller: Caller) -> bytes:
-        node, command = member.node, self._decode(member)
+        node = member.node
+        command = self._decode(member)
         # The State must not mistake a token's command for one of this member's own.
         client = caller.id or None
         (result,) = await node.propose_many([command], timeout=self.timeout, client=client)
@@ -182,7 +183,8 @@ class RunQuery(Request[bytes], frozen=True):
         if (method := queries.codec.queries.get(self.name)) is None:
             names = ", ".join(queries.codec.queries) or "none"
             raise NodeError(f"{member.state_reference} has no query {self.name}, but: {names}")
-        kind, sent = method.call_type, self.arguments
+        kind = method.call_type
+        sent = self.arguments
         try:
             query = queries.limit(self.name, lambda: _decode_json(kind, sent), sent)
         except msgspec.MsgspecError as error:
@@ -225,7 +227,8 @@ def _is_cheap_as_json(state: object) -> bool:
     """A state that msgspec cannot encode, as with tuples as keys, is converted in Python."""
     errors = BufferError, TypeError, ValueError, OverflowError, RecursionError
     for size in _MAX_STATE_JSON >> 6, _MAX_STATE_JSON:
-        with suppress(*errors), memoryview(buffer := bytearray(size)):  # Now it cannot grow.
+        buffer = bytearray(size)
+        with suppress(*errors), memoryview(buffer):  # Now it cannot grow.
             msgspec.json.Encoder().encode_into(state, buffer)
             return True
     return False
@@ -260,7 +263,8 @@ class GetStatus(Request[Report], frozen=True):
 
     async def run(self, member: AnyMember, _caller: Caller) -> Report:
         status = member.node.status()
-        webrtc, keeper = member.introducer_transport, member.keeper_transport
+        webrtc = member.introducer_transport
+        keeper = member.keeper_transport
         return Report(
             status=status,
             safety=describe_fault_tolerance(status).message,
@@ -324,10 +328,12 @@ class Keep(Request[tuple[NodeId, ...]], frozen=True):
     replace: bool = False
 
     async def run(self, member: AnyMember, caller: Caller) -> tuple[NodeId, ...]:
-        node, transport = member.node, member.keeper_transport
+        node = member.node
+        transport = member.keeper_transport
         if transport is None:
             raise NodeError("this member has no keeper configured: run it with --keeper URL")
-        voting, known = len(node.status().keepers), len(transport.keepers)
+        voting = len(node.status().keepers)
+        known = len(transport.keepers)
         if known < voting and not self.replace:
             raise OperationRefused(
                 f"{voting} keepers vote, but this member knows {known}: give it the address of "

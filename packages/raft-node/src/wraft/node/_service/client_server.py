@@ -112,7 +112,9 @@ class ClientServer:
 
     def start(self, node: Node[Any], transports: Iterable[object]) -> None:
         """Serve the clients that connect to these transports, if they allow it."""
-        self.node, self.state, self.queries = node, node.state, Queries(node)
+        self.node = node
+        self.state = node.state
+        self.queries = Queries(node)
         self._leader = _leader_for_clients(node.status())
         node.observe_status(self._on_status)
         gate = _Gate(node, self)
@@ -208,7 +210,8 @@ class _Gate:
             self._review(served)
 
     def _review(self, served: ServedClient) -> None:
-        token_id, lease_ends = served.caller.id, self._confirmed + TOKEN_LEASE
+        token_id = served.caller.id
+        lease_ends = self._confirmed + TOKEN_LEASE
         verdict, seconds_left = self._tokens.validity(token_id)
         if verdict is not Verdict.ACCEPTED:
             served.dismiss(verdict.explain(token_id))
@@ -221,7 +224,8 @@ class _Gate:
 def _why_rejected(hello: Hello, state: object) -> str | None:
     if hello.app != (own := app_name_of(state)):
         return f"the state of this member is {own}, not {hello.app}"
-    releases, release = releases_of(type(state)), hello.release
+    releases = releases_of(type(state))
+    release = hello.release
     is_unknown = release and release.number < releases.number and release not in releases.all
     if is_unknown and hasattr(state, "migrate_command"):
         return (
@@ -285,7 +289,8 @@ class ServedClient:
         """Stop accepting messages and close the connection, letting a CLI request finish first."""
         if self._dismissal:
             return
-        self._until, self._dismissal = -inf, reason
+        self._until = -inf
+        self._dismissal = reason
         if self.is_client or not self._queries:
             self.close(reason)
         else:

@@ -121,10 +121,12 @@ class Tokens:
                 verdict = self.validity(creator)[0]
                 if creator and verdict is not Verdict.ACCEPTED:
                     raise OperationRefused(verdict.explain(creator))
-                now, admin = self._node.wall_clock(), self._node.admin
+                now = self._node.wall_clock()
+                admin = self._node.admin
                 ends = inf if expires is None else now + expires
                 record = _Record(verifier_of(token), name, rights, now, ends)
-                values, index = self._adding(token.id, record), admin.metadata_index
+                values = self._adding(token.id, record)
+                index = admin.metadata_index
                 try:
                     await admin.set_metadata(values, expected_index=index, by=by, timeout=seconds)
                 except OperationRefused:
@@ -140,7 +142,8 @@ class Tokens:
         This member's clock may be ahead, so an expired token is deleted only if its space is
         needed, and if it had already expired when another stored token was created.
         """
-        records, new = self._records(), _encode(record)
+        records = self._records()
+        new = _encode(record)
         now = min(record.created, max((one.created for one in records.values()), default=0.0))
         ended = [one for one in records if records[one].verdict(now) is not Verdict.ACCEPTED]
         ended.sort(key=lambda one: (not records[one].is_revoked, records[one].ends))
@@ -213,7 +216,8 @@ class Tokens:
         raise OutcomeUnknown("new tokens are still being created, so some are left: try again")
 
     async def _revoke(self, records: dict[str, _Record], by: str, seconds: float | None) -> None:
-        now, stored = self._node.wall_clock(), self._node.admin.metadata
+        now = self._node.wall_clock()
+        stored = self._node.admin.metadata
         values: dict[str, bytes | None] = {}
         for one, record in records.items():
             data = _encode(replace(record, ends=min(record.ends, now), is_revoked=True))
@@ -252,7 +256,8 @@ class Tokens:
 
     def validity(self, token_id: str) -> tuple[Verdict, float]:
         """Return whether a token is valid now, and for how many more seconds."""
-        record, now = self._records().get(token_id), self._node.wall_clock()
+        record = self._records().get(token_id)
+        now = self._node.wall_clock()
         return (
             (Verdict.UNKNOWN, 0.0) if record is None else (record.verdict(now), record.ends - now)
         )
@@ -260,7 +265,8 @@ class Tokens:
     def _records(self) -> dict[str, _Record]:
         admin = self._node.admin
         if admin.metadata_index != self._index:
-            self._index, self._decoded = admin.metadata_index, {}
+            self._index = admin.metadata_index
+            self._decoded = {}
             for name, value in admin.metadata.items():
                 if name.startswith(_PREFIX):
                     with suppress(msgspec.DecodeError):  # Any program can set metadata.

@@ -120,7 +120,9 @@ class Durable:
     def restore(self, image: "Durable") -> None:
         """Roll the state back to an image, including the term and the vote."""
         self._remember_entries()
-        self.term, self.voted_for, self.incarnation = image.term, image.voted_for, image.incarnation
+        self.term = image.term
+        self.voted_for = image.voted_for
+        self.incarnation = image.incarnation
         self.snapshot = image.snapshot
         self.base_index, self.base_term = image.base_index, image.base_term
         self.entries = list(image.entries)

@@ -121,7 +121,8 @@ class KeeperSafety(Invariant):
 
     def answered(self, durable: Durable, commit_index: Index, to: NodeId, reply: Message) -> None:
         keeper = durable.node_id
-        before, self._terms[keeper] = self._terms.get(keeper, 0), durable.term
+        before = self._terms.get(keeper, 0)
+        self._terms[keeper] = durable.term
         if durable.term < before:
             raise self.fail(f"the term of {keeper} decreases from {before} to {durable.term}")
         match reply:

@@ -63,13 +63,14 @@ class ConfigurationSafety(Invariant):
         self._check_change(durable.node_id, known, entry, after)
         before = known[-1][1]
         others = before.members - {durable.node_id}
-        if after.members != {durable.node_id} or after.is_joint or others - {*after.tombstones}:
+        if after.members != {durable.node_id} or after.is_joint or others - set(after.tombstones):
             raise self.fail(f"the survivor {durable.node_id} must remove all others: {after}")
 
     def stepped(self, member: MemberView, output: Output) -> None:
         if output.write is not None:
             self._follow(member, output.write)
-        leads, led = member.role is Role.LEADER, member.node_id in self._leaders
+        leads = member.role is Role.LEADER
+        led = member.node_id in self._leaders
         if (leads or led) and member.configuration.tombstones:
             self._add_removed(member)
         if leads != led:
@@ -145,7 +146,9 @@ class ConfigurationSafety(Invariant):
             raise self.fail(f"{member.node_id} considers itself removed, and is not")
         known = self._tombstones.get(member.node_id, frozenset())
         self._tombstones[member.node_id] = frozenset(member.tombstones)
-        for send in output.sends if known else ():
+        if not known:
+            return
+        for send in output.sends:
             if isinstance(send.message, VoteReply | AppendReply):
                 heard = known.intersection(send.to) - {member.leader}
                 if heard:

@@ -87,7 +87,8 @@ class SimulatedKeeper:
         assert self._rule is not None
         if self.forgetful:
             self._rule = Keeper()
-        storage, durable = self.storage, self.durable
+        storage = self.storage
+        durable = self.durable
         before = storage.state
         reply = self._rule.answer(storage, sender, header, request, self._schedule.now)
         state = storage.state

@@ -213,7 +213,8 @@ class CloneDetection:
         """Flag the peer as a clone if it lacks the incarnation that the member last saw."""
         raft = self._members[peer].raft
         if raft is not None and name in self._known_nonces:
-            start, nonces = raft.amnesia.start, raft.amnesia.nonces
+            start = raft.amnesia.start
+            nonces = raft.amnesia.nonces
             number, nonce = self._known_nonces[name].get(peer, (start, nonces[-1]))
             self._known_nonces[name][peer] = start, nonces[-1]
             if nonce not in nonces and number > start - len(nonces):

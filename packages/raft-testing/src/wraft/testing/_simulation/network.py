@@ -135,7 +135,8 @@ class Network:
             state = self._links[link] = _LinkState(self._events.rng(f"{sender}.{receiver}"))
         state.sent += 1
         delay = random_delay(state.rng, self._profile.delay)
-        draw, extra = state.rng.random(), state.rng.random()
+        draw = state.rng.random()
+        extra = state.rng.random()
         clones = self._clones[sender], self._connected_clone.get(link, 0)
         packet = _Packet(sender, receiver, payload, clones, start or self._running[sender])
         if self._events.active:

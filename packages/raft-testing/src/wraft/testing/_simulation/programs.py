@@ -126,7 +126,10 @@ def _release_of(program: type[FirstProgram]) -> Release:
 
 
 def _save(program: type[FirstProgram], saved: dict[Release, type[FirstProgram]]) -> None:
-    releases, own = releases_of(program), _release_of(program)
-    releases.own, releases.number, releases.all = own, own.number, tuple(saved)
+    releases = releases_of(program)
+    own = _release_of(program)
+    releases.own = own
+    releases.number = own.number
+    releases.all = tuple(saved)
     releases.usable = releases.all if own in saved else (own,)
     releases.load = lambda release: saved[release]()  # type: ignore[method-assign]  # no files

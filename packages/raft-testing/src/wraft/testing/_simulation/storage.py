@@ -200,7 +200,8 @@ class SimulatedStorage:
         self.records = list(image.records)
         self._checkpoint = image.checkpoint
         self._before_checkpoint = None if before is None else (before[0], list(before[1]))
-        self.synced, self.unclean_shutdown = image.synced, image.unclean_shutdown
+        self.synced = image.synced
+        self.unclean_shutdown = image.unclean_shutdown
         self.durable.restore(image.durable)
 
     # --- bit flips --------------------------------------------------------------------------------
@@ -211,7 +212,8 @@ class SimulatedStorage:
         The last record of a storage that can tear is exempt: damage there looks like a torn write,
         so the member could not tell whether the record was acknowledged.
         """
-        positions = list(range(len(self.records) - self.may_tear))
+        records = self.records[:-1] if self.may_tear else self.records
+        positions = list(range(len(records)))
         if self._checkpoint is not None:
             positions.append(_CHECKPOINT)
         if self.flipped is not None or not positions:

@@ -176,7 +176,8 @@ class SimulatedWorld:
         self._run_until(self.corruptions.are_repaired, "all states stay repaired", limit_factor=3)
 
     def _have_timers_ended(self) -> bool:
-        members, retired = self.cluster.members, self.cluster.retired
+        members = self.cluster.members
+        retired = self.cluster.retired
         ledgers = [member.ledger for name, member in members.items() if name not in retired]
         timed = ContextLedger, TimedLedger
         return not any(ledger.running for ledger in ledgers if isinstance(ledger, timed))

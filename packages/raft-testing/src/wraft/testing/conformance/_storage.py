@@ -495,7 +495,8 @@ class Medium:
 
     def _write(self, call: Callable[[Callable[[Exception | None], None]], None], name: str) -> None:
         self._writes += 1
-        answers, thread = self.answers, threading.get_ident()
+        answers = self.answers
+        thread = threading.get_ident()
 
         def done(error: Exception | None) -> None:
             if threading.get_ident() != thread:

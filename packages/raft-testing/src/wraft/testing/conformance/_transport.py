@@ -234,7 +234,8 @@ class Endpoint:
     async def send_until_received(self, receiver: "Endpoint", payload: bytes) -> None:
         """Send a payload until it arrives, since the network may lose some."""
         message = (self.node_id, payload)
-        interval, timeout = _FIRST_RETRY, self._network.timeout
+        interval = _FIRST_RETRY
+        timeout = self._network.timeout
         with anyio.move_on_after(timeout):
             while message not in receiver.received:
                 self.send(receiver.node_id, payload)

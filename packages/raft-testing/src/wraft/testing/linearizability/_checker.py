@@ -90,7 +90,8 @@ class Search(Generic[S, Input, Output]):
         """Search until there is an order, or none is possible, or ``limit`` states were seen."""
         known = self._known
         trail = self._trail
-        state, placed = self._model.initial, 0
+        state = self._model.initial
+        placed = 0
         seen: set[tuple[int, S]] = set()
         levels = [self._moves(state, placed)]
         while self._left:
@@ -101,7 +102,8 @@ class Search(Generic[S, Input, Output]):
                     return Result.NOT_LINEARIZABLE
                 number, state = trail.pop()
                 placed ^= 1 << number
-                self._left += number in known
+                if number in known:
+                    self._left += 1
                 self._put_back(number)
                 continue
             number, after = move
@@ -115,7 +117,8 @@ class Search(Generic[S, Input, Output]):
             self.explored += 1
             trail.append((number, state))
             placed, state = memory
-            self._left -= number in known
+            if number in known:
+                self._left -= 1
             self._take_out(number)
             levels.append(self._moves(state, placed))
         self._save_if_best(len(self._next), state)
@@ -156,7 +159,9 @@ class Search(Generic[S, Input, Output]):
 
     def _moves(self, state: S, placed: int) -> Iterator[tuple[int, S]]:
         """Yield the operations that can come next, each with the state after it."""
-        step, operations, following = self._model.step, self._operations, self._next
+        step = self._model.step
+        operations = self._operations
+        following = self._next
         changing: list[tuple[int, S]] = []
         event = following[_KNOWN]
         while not self._is_return[event]:
@@ -188,7 +193,8 @@ class Search(Generic[S, Input, Output]):
         Most such operations are reads, so all with the same input are checked together first.
         """
         operation = self._operations[number]
-        wanted, output = operation.input, operation.output
+        wanted = operation.input
+        output = operation.output
         if _has_hash(wanted) and not self._changes((wanted,), wanted, UNKNOWN):
             return False
         return self._changes(number, wanted, output)  # type: ignore[arg-type] # None may be an output

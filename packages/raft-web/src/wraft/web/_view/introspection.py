@@ -23,7 +23,8 @@ def uses_sender(state: type, method: str) -> bool:
         bases = value.__mro__ if isinstance(value, type) else ()
         members = [item for base in bases for item in vars(base).items()]
         for key, member in members or [(name, value)]:
-            if isfunction(function := unwrap(member)):
+            function = unwrap(member)
+            if isfunction(function):
                 called_as = name if key == "__init__" else key
                 mentions[called_as].update(_names_in(function.__code__))
                 if isfunction(member):  # a decorator's wrapper
@@ -56,7 +57,7 @@ def _globals(state: type) -> Iterator[tuple[str, Any]]:
     modules = [state.__module__]
     package = f"{state.__module__.partition('.')[0]}."
     for module in modules:
-        for name, value in [*getattr(sys.modules.get(module), "__dict__", {}).items()]:
+        for name, value in list(getattr(sys.modules.get(module), "__dict__", {}).items()):
             if ismodule(value):
                 origin = value.__name__
             elif isinstance(value, type) or isfunction(value):

@@ -96,7 +96,8 @@ def _make_call(method: Method[..., Any], title: str, arguments: object) -> Any:
     if not isinstance(arguments, dict):
         raise TypeError(f"{title} takes one object, with a property for each argument")
     converted = dict(arguments)
-    for key in arguments.keys() & (kinds := method.parameter_types):
+    kinds = method.parameter_types
+    for key in arguments.keys() & kinds:
         try:
             converted[key] = msgspec.convert(arguments[key], kinds[key], str_keys=True)
             if isinstance(arguments[key], dict | list):  # `convert` drops unknown fields.
@@ -113,7 +114,7 @@ class ModuleRoot:
         self._room = room
         self._numbers = count(1)
         self._changes: dict[Change, int] = {}
-        self._queries = [*queries_of(type(room.state))]
+        self._queries = list(queries_of(type(room.state)))
         self._state_text = ""
         self._queried: object = None
         """A copy of the snapshot's state: the room's may be ahead, and must not be modified."""
@@ -136,7 +137,8 @@ class ModuleRoot:
             for change, number in self._changes.items()
         ]
         facts = {"route": room.route, "canWrite": room.can_write, "saving": room.saving._asdict()}
-        return encode({"changes": changes, "people": [*map(_person, room.people)], **facts})
+        people = [_person(person) for person in room.people]
+        return encode({"changes": changes, "people": people, **facts})
 
     def changed_state(self) -> str | None:
         """Return the state, unless it is the same as last time, as is usual after saving."""
@@ -212,7 +214,7 @@ class ModuleRoot:
         if isinstance(value, dict):
             return {key: self._plain(item) for key, item in value.items() if item is not None}
         if isinstance(value, list):
-            return [*map(self._plain, value)]
+            return [self._plain(item) for item in value]
         if isinstance(value, int) and not isinstance(value, bool):
             return int(value)  # A `bigint` arrives as a subclass.
         return None if value is self._null else value

@@ -48,12 +48,16 @@ class OptimisticState:
             commands = _copy([change.command for change in shown], kind)
             for change, command in zip(shown, commands, strict=True):
                 try:
-                    apply(command, context := guess(first_timer=timeline.next_timer))
+                    context = guess(first_timer=timeline.next_timer)
+                    apply(command, context)
                     for number, timer in context.timers.items():
                         timeline.update({number: timer and _encode_timer(timer, state)})
                 except (NotOptimistic, Exception) as error:  # noqa: BLE001  (the real call reports it)
                     is_hidden = isinstance(error, NotOptimistic)
-                    (self._not_optimistic if is_hidden else self._failed).add(change)
+                    if is_hidden:
+                        self._not_optimistic.add(change)
+                    else:
+                        self._failed.add(change)
                     break  # It may have changed the copy: start again.
             else:
                 return contents

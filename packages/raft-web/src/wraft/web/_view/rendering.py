@@ -141,10 +141,14 @@ class Encoder:
             return fields
         sent = self._sent[id(node)] = _Sent(node, self._freed.append)
         sent.id = id(node)
-        events = {
-            kind: "raw" if isinstance(one, with_event) else list(one) if kind == "key" else ""
-            for kind, one in node.handlers.items()
-        }
+        events: dict[str, str | list[str]] = {}
+        for kind, handler in node.handlers.items():
+            if isinstance(handler, with_event):
+                events[kind] = "raw"
+            elif kind == "key":
+                events[kind] = list(handler)
+            else:
+                events[kind] = ""
         return {"id": sent.id, "key": node.key, "events": events, **fields}
 
 
@@ -239,7 +243,8 @@ class Root:
 
     def _on_done(self, form: Any, task: asyncio.Future[Any]) -> None:
         self._tasks.discard(task)
-        if not task.cancelled() and isinstance(error := task.exception(), Exception):
+        error = None if task.cancelled() else task.exception()
+        if isinstance(error, Exception):
             self._report(error)
             if form:
                 form.undo()

@@ -131,7 +131,8 @@ class DatabaseConnection:
         self._failed = event.target.error
 
     def _on_abort(self, event: Any) -> None:
-        error, failed = event.target.error, self._failed
+        error = event.target.error
+        failed = self._failed
         self._failed = None
         # In Firefox, a transaction that fails after `commit()` does not say which request failed.
         if failed and _name_of(error) in {"", "AbortError"}:

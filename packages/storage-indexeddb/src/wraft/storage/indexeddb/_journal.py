@@ -57,7 +57,8 @@ def read_blocks(name: str, values: Iterable[bytes]) -> tuple[Journal, int]:
     last = 0
     for block in _after_checkpoint([_read(name, value) for value in values]):
         if isinstance(block, Checkpoint):
-            checkpoint, last = block.content, block.first
+            checkpoint = block.content
+            last = block.first
         elif block.first == last + 1:
             records += block.records
             last += len(block.records)

@@ -237,7 +237,9 @@ class IndexedDbStorage:
         size = sum(map(len, blocks.values()))
         self.used += size
         self._free_space.subtract(size)
-        self._checkpoint, self._records, self._dones = None, [], []
+        self._checkpoint = None
+        self._records = []
+        self._dones = []
         self._send(connection, write)
 
     def _send(self, connection: DatabaseConnection, write: _Write) -> None:
@@ -268,7 +270,7 @@ class IndexedDbStorage:
 
     def _acknowledge(self) -> None:
         if write := self._running:
-            self._tail = [*write.blocks.values()][-1:]
+            self._tail = list(write.blocks.values())[-1:]
             # Still marked as running, so that whatever the callbacks append is batched.
             dones, write.dones = write.dones, []
             call_each(dones, None)
@@ -287,7 +289,9 @@ class IndexedDbStorage:
             write.forget_transaction()
             self._running = None
             refused = write.dones + refused
-        self._checkpoint, self._records, self._dones = None, [], []
+        self._checkpoint = None
+        self._records = []
+        self._dones = []
         call_each(refused, error)
         if self._idle is not None:
             self._idle.set()
@@ -322,7 +326,7 @@ class IndexedDbStorage:
     def _resume(self, tail: list[bytes]) -> None:
         """Continue with a new connection, if the journal ends as this window has left it."""
         write = self._running
-        if tail == ([*write.blocks.values()][-1:] if write else self._tail):
+        if tail == (list(write.blocks.values())[-1:] if write else self._tail):
             self._acknowledge()
         elif write and self._connection and tail == self._tail:
             write.is_retry = True

@@ -62,12 +62,15 @@ def read_journal(area: Area, prefix: str) -> StoredJournal:
     """
     names = {key[len(prefix) :] for key in keys_under(area, prefix)}
     owner = _check_owner(area, prefix, names) if names else ""
-    covers, checkpoint, checkpoint_units = 0, None, 0
+    covers = 0
+    checkpoint = None
+    checkpoint_units = 0
     if CHECKPOINT in names:
         covers, checkpoint, checkpoint_units = _read_checkpoint(area, prefix)
     sequences = _check_sequences(prefix, names, covers)
     records: list[bytes] = []
-    used, in_packed = checkpoint_units, 0
+    used = checkpoint_units
+    in_packed = 0
     get = area.getItem
     for sequence in sequences:
         key = prefix + record_name(sequence)
@@ -128,7 +131,8 @@ def _read_checkpoint(area: Area, prefix: str) -> tuple[int, bytes, int]:
     value = area.getItem(key)
     if not isinstance(value, str):
         raise _damaged(key, "it is missing")
-    covers, content = value[:DIGITS], value[DIGITS:]
+    covers = value[:DIGITS]
+    content = value[DIGITS:]
     if len(covers) != DIGITS or not covers.isascii() or not covers.isdigit() or not content:
         raise _damaged(key, "its value is not a checkpoint")
     return int(covers), decode_record(key, content), len(key) + code_units(value)

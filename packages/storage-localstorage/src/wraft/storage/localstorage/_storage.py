@@ -81,7 +81,9 @@ class LocalStorage:
         self.node_id = node_id
         """The id of the member, for `Node`."""
         names = app, cluster_name, node_id
-        self._area, self._app, self._cluster_name = area, app, cluster_name
+        self._area = area
+        self._app = app
+        self._cluster_name = cluster_name
         self._journal = UnsyncedJournal(area, journal_prefix(*names))
         self._synced = SyncedRecordStore(browser, synced_name(*names), on_lost=self._on_lost)
         self._cleanup = ExitStack()
@@ -105,7 +107,8 @@ class LocalStorage:
         import js  # noqa: PLC0415  exists only inside Pyodide
         from pyodide.ffi import create_proxy  # noqa: PLC0415  likewise
 
-        area, browser = local_area(), indexeddb.this_browser()
+        area = local_area()
+        browser = indexeddb.this_browser()
         # The lock is named after the cluster, or two tabs could each create a member.
         try:
             lock = await stored_clusters.lock_member(app, cluster_name, cluster_name)

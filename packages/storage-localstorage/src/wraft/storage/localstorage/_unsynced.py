@@ -62,7 +62,9 @@ class UnsyncedJournal:
         self._key_units = len(prefix + record_name(1))
         self._owner_key = prefix + OWNER
         # Looking up a method of a JavaScript object costs more than calling it.
-        self._get, self._set, self._remove = area.getItem, area.setItem, area.removeItem
+        self._get = area.getItem
+        self._set = area.setItem
+        self._remove = area.removeItem
         self._token = ""
         self._first, self._last = 1, 0
         self.used = self._checkpoint_units = self._packed_units = 0
@@ -324,7 +326,8 @@ class PageRecords(Records):
         names = (prefix + OWNER, token, prefix + RECORD)
         functions: Any = run_js(_SCRIPT)(area, *names, DIGITS, create_proxy(memory))
         # Looking up a method of a JavaScript object costs more than calling it.
-        self._append, self._remove = functions.append, functions.remove
+        self._append = functions.append
+        self._remove = functions.remove
 
     def append(self, sequence: int, record: bytes) -> bool:
         size = len(record)

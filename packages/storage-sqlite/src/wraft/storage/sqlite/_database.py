@@ -335,7 +335,8 @@ def check_log(path: Path) -> int:
 
 def _check_frames(file: BinaryIO, head: bytes) -> int:
     magic, _, page_size, _, *rest = _LOG_HEADER.unpack(head)
-    salts, sums = tuple(rest[:2]), (rest[2], rest[3])
+    salts = tuple(rest[:2])
+    sums = (rest[2], rest[3])
     swap = (magic == _BIG_ENDIAN) != (sys.byteorder == "big")
     # SQLite fsyncs the header before it writes the first frame.
     if magic not in {_BIG_ENDIAN, _LITTLE_ENDIAN} or _add((0, 0), head[:24], swap=swap) != sums:

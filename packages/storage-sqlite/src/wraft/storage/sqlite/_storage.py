@@ -255,7 +255,8 @@ class Writer:
             dones.append(job.done)
             if job.is_checkpoint:
                 # It replaces the records before it, so they need not be written.
-                checkpoint, records = job.content, []
+                checkpoint = job.content
+                records = []
             else:
                 records.append(job.content)
             if self._queue.empty():

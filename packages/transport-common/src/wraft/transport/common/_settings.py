@@ -20,7 +20,8 @@ def ice_url_kind(url: str) -> str | None:
     match = _ICE_URL.fullmatch(url)
     if match is None or not 0 < int(match[2] or "1") <= 65_535:
         return None
-    kind, transport = match[1].lower(), match[3]
+    kind = match[1].lower()
+    transport = match[3]
     return None if kind == "stun" and transport else kind
 
 
@@ -56,7 +57,8 @@ class ConnectionSettings(msgspec.Struct, frozen=True, kw_only=True):
 
     def __post_init__(self) -> None:
         for name, value in msgspec.structs.asdict(self).items():
-            is_bytes, may_be_zero = name in {"max_payload", "send_limit"}, name == "overtake_after"
+            is_bytes = name in {"max_payload", "send_limit"}
+            may_be_zero = name == "overtake_after"
             is_number = type(value) is int or (isinstance(value, float) and not is_bytes)
             if not (is_number and (0 < value < math.inf or (may_be_zero and value == 0))):
                 kind = "whole" if is_bytes else "finite"

@@ -359,7 +359,8 @@ class KeeperConnection:
         self._owner.on_changed(self, before)
 
     def _report(self, reason: str, message: str) -> None:
-        self._reason, self._reported_at = reason, time.monotonic()
+        self._reason = reason
+        self._reported_at = time.monotonic()
         self._update(error=message)
 
     def _report_forgery(self) -> None:
@@ -371,9 +372,12 @@ class KeeperConnection:
     # ------------------------------------------------------------------------------- the connection
 
     async def _run(self, member: str) -> None:
-        failures, floods, rng = 0, 0, SystemRandom()
+        failures = 0
+        floods = 0
+        rng = SystemRandom()
         while True:
-            began, pause = time.monotonic(), 0.0
+            began = time.monotonic()
+            pause = 0.0
             try:
                 await self._connect(member)
             except Unsupported as error:
@@ -381,14 +385,16 @@ class KeeperConnection:
                 return
             except Flooded:
                 floods = floods if time.monotonic() - began < _FLOOD_DELAYS[-1] else 0
-                pause, floods = _FLOOD_DELAYS[min(floods, len(_FLOOD_DELAYS) - 1)], floods + 1
+                pause = _FLOOD_DELAYS[min(floods, len(_FLOOD_DELAYS) - 1)]
+                floods = floods + 1
             except OSError as error:  # TimeoutError is one.
                 self._on_failed(str(error) or "no answer")
             except Exception:  # noqa: BLE001 - it is logged, and the next attempt may work
                 _log.exception("%s: the connection failed", self.name)
             finally:
                 self._queue.clear()
-                self.buffered, self.peers = 0, {}
+                self.buffered = 0
+                self.peers = {}
                 self._update(connected=False, keeper_id=None)
             if self._is_closing:
                 return
@@ -406,7 +412,9 @@ class KeeperConnection:
 
     async def _connect(self, member: str) -> None:
         """Make one connection, and use it until it ends."""
-        self._has_answered, self._changes, self._unsolicited = False, 0, None
+        self._has_answered = False
+        self._changes = 0
+        self._unsolicited = None
         async with asyncio.timeout(_HANDSHAKE_TIMEOUT) as deadline:
             signer = await signer_of(self._cluster_key, self._platform)
             view_key = await view_key_of(self._cluster_key, self._platform)
@@ -424,7 +432,9 @@ class KeeperConnection:
                 await self._use(socket)
 
     async def _use(self, socket: Socket) -> None:
-        self._liveness, self._unanswered, self._unsolicited = self._new_liveness(), 0, None
+        self._liveness = self._new_liveness()
+        self._unanswered = 0
+        self._unsolicited = None
         work = (self._read(socket), self._write(socket), self._watch())
         tasks = [asyncio.create_task(each) for each in work]
         try:
@@ -440,15 +450,18 @@ class KeeperConnection:
                 raise result
 
     def _new_liveness(self) -> Liveness:
-        interval, dead_after = self._settings.ping_interval, self._settings.dead_after
+        interval = self._settings.ping_interval
+        dead_after = self._settings.dead_after
         return Liveness(time.monotonic(), interval=interval, dead_after=dead_after)
 
     async def _watch(self) -> None:
         """Return when the keeper is silent for too long."""
-        rounds, heartbeat_at_ping = 0, None
+        rounds = 0
+        heartbeat_at_ping = None
         while True:
             await asyncio.sleep(self._settings.ping_interval)
-            now, rounds = time.monotonic(), rounds + 1
+            now = time.monotonic()
+            rounds = rounds + 1
             verdict = self._liveness.end_round(now)
             if verdict is Verdict.DEAD:
                 return
@@ -478,7 +491,8 @@ class KeeperConnection:
                 raise ConnectionError
             if self._unsolicited is not None:
                 await self._throttle(*self._unsolicited)
-            frame, data = None, await socket.receive()
+            frame = None
+            data = await socket.receive()
             self._unsolicited = time.monotonic(), len(data)
             with suppress(msgspec.DecodeError):
                 frame = frames.decode_keeper_frame(data)
@@ -512,9 +526,11 @@ class KeeperConnection:
                     case frames.Raft(keeper_id, payload) if keeper_id == self.info.keeper_id:
                         await self._on_reply(payload)
                         if len(payload) > _SMALL and self._fetches:
-                            self._fetches, self._unsolicited = self._fetches - 1, None
+                            self._fetches = self._fetches - 1
+                            self._unsolicited = None
                         elif len(payload) <= _SMALL and self._unanswered:
-                            self._unanswered, self._unsolicited = self._unanswered - 1, None
+                            self._unanswered = self._unanswered - 1
+                            self._unsolicited = None
                     case frames.Relay(peer, data):
                         if await self._owner.on_relayed(self, peer, data):
                             self._unsolicited = None
@@ -537,7 +553,8 @@ class KeeperConnection:
         info = self.info
         is_new = not info.connected or copy.keeper_id != info.keeper_id
         if is_new:
-            self._match_index, self._heartbeat = 0, None
+            self._match_index = 0
+            self._heartbeat = None
             self._inquiries = dict.fromkeys(self._inquiries)
         is_over = is_new and self._reason != _FORGED
         self._update(
@@ -553,7 +570,8 @@ class KeeperConnection:
             self._report("new-link", f"{self.name} says: {frames.NEW_LINK}")
 
     async def _on_reply(self, payload: bytes) -> None:
-        said, reply = decode_header(payload), decode_keeper_message(payload)
+        said = decode_header(payload)
+        reply = decode_keeper_message(payload)
         if not isinstance(reply, KeeperReply):
             raise Forged  # The core would believe a message that only members may send.
         is_batch = isinstance(reply, FetchReply) and len(reply.entries) > 1

@@ -134,7 +134,8 @@ class _Follower:
     # ------------------------------------------------------------------------------ the connections
 
     async def run(self, keeper: _Keeper) -> None:
-        name, rng = f"The server {urlsplit(keeper.url).netloc}", SystemRandom()
+        name = f"The server {urlsplit(keeper.url).netloc}"
+        rng = SystemRandom()
         while True:
             try:
                 keeper.error = f"{name} rejected the request: {await self._connect(keeper)}"
@@ -151,7 +152,9 @@ class _Follower:
                 keeper.failures += 8
             except Exception:  # noqa: BLE001 - it is logged, and the next attempt may work
                 _log.exception("%s: the connection failed", name)
-            keeper.copy, keeper.is_caught_up, keeper.has_no_copy = None, False, False
+            keeper.copy = None
+            keeper.is_caught_up = False
+            keeper.has_no_copy = False
             keeper.failures += 1
             self._update_status()
             await asyncio.sleep(retry_delay(rng, keeper.failures, _FIRST_DELAY, _LONGEST_DELAY))
@@ -178,7 +181,8 @@ class _Follower:
     async def _on_frame(self, keeper: _Keeper, socket: Socket, frame: frames.KeeperFrame) -> None:
         request = None
         if isinstance(frame, frames.Raft):
-            header, reply = decode_header(frame.payload), decode_keeper_message(frame.payload)
+            header = decode_header(frame.payload)
+            reply = decode_keeper_message(frame.payload)
             opened = isinstance(reply, FetchReply) and await open_reply(
                 self._log_key, header, reply
             )
@@ -187,8 +191,10 @@ class _Follower:
             request = self._on_reply(keeper, _Copy(frame.keeper_id, header.origin, opened))
         keeper.has_no_copy = isinstance(frame, frames.Copy) and frame.keeper_id is None
         if keeper.has_no_copy:
-            keeper.copy, keeper.is_caught_up = None, False
-        keeper.error, keeper.failures = "", 0
+            keeper.copy = None
+            keeper.is_caught_up = False
+        keeper.error = ""
+        keeper.failures = 0
         self._update_status()
         if request is not None:
             await socket.send(frames.encode_frame(request))
@@ -197,14 +203,16 @@ class _Follower:
 
     def _on_reply(self, keeper: _Keeper, copy: _Copy) -> frames.Fetch:
         """Apply what is known to be committed now, and return the next request."""
-        viewer, reply = self._viewer, copy.reply
+        viewer = self._viewer
+        reply = copy.reply
         if not log.follow(reply.entries, reply.request.after, reply.after_term or 0):
             raise Forged
         copy.has_diverged = copy.history == self._history and self._has_diverged(reply)
         keeper.copy = copy
         lacking = [one for one in self._agreeing() if _lacks(one.reply, viewer.index)]
-        for one in lacking if self._is_quorum(lacking) else ():
-            one.has_diverged = True
+        if self._is_quorum(lacking):
+            for one in lacking:
+                one.has_diverged = True
         if not self._agrees(copy):
             keeper.is_caught_up = False
             if not self._may_change_to(copy):
@@ -241,7 +249,7 @@ class _Follower:
             return
         committed = [entry for entry in entries if entry.index <= reply.commit_index]
         viewer.apply(committed)
-        rest = [*takewhile(lambda entry: entry.kind != CONFIGURATION, entries[len(committed) :])]
+        rest = list(takewhile(lambda entry: entry.kind != CONFIGURATION, entries[len(committed) :]))
         while rest and not self._is_quorum([one for one in copies if _took(one.reply, rest[-1])]):
             rest.pop()
         viewer.apply(rest)
@@ -280,9 +288,12 @@ class _Follower:
         return bool(cluster) and not self._agreeing()
 
     def _change_to(self, copy: _Copy) -> None:
-        self._history, self._has_data, copy.has_diverged = copy.history, False, False
+        self._history = copy.history
+        self._has_data = False
+        copy.has_diverged = False
         for keeper in self.keepers:
-            keeper.incoming, keeper.is_caught_up = None, False
+            keeper.incoming = None
+            keeper.is_caught_up = False
         self._viewer.reset()
 
     def _update_status(self) -> None:
@@ -291,7 +302,8 @@ class _Follower:
             if keeper.copy and self._agrees(keeper.copy):
                 if 0 < keeper.copy.reply.commit_index <= self._viewer.index:
                     keeper.is_caught_up = True
-                current += [keeper.copy] * keeper.is_caught_up
+                if keeper.is_caught_up:
+                    current.append(keeper.copy)
         self._has_data |= bool(current)
         is_live = self._is_quorum(current)
         errors = [keeper.error for keeper in self.keepers if keeper.error and not is_live]

@@ -33,7 +33,8 @@ class IdleHeartbeat:
         request = self.request
         expected = (request.term, request.prev_log_index, request.read_round)
         if reply.accepted and (reply.term, reply.match_index, reply.read_round) == expected:
-            self._reply, self._replied_at = payload, time.time()
+            self._reply = payload
+            self._replied_at = time.time()
 
     def forget_reply(self) -> None:
         self._reply = None

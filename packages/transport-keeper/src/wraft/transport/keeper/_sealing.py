@@ -150,7 +150,8 @@ async def open_reply(key: LogKey, header: Header, reply: KeeperReply) -> KeeperR
         return replace(reply, digest=key.digests.get(reply.digest, b"unknown"))
     if not isinstance(reply, FetchReply):
         return reply
-    chunk, entries = reply.chunk, reply.entries
+    chunk = reply.chunk
+    entries = reply.entries
     if (chunk or entries) and generation_of(reply.term) != header.generation:
         raise Forged
     if chunk is not None:

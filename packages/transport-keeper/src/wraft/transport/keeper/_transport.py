@@ -144,7 +144,8 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
             settings=self._settings,
             excluded=self._excluded,
         )
-        self._mesh, self._protocols = mesh, mesh.relay.connected
+        self._mesh = mesh
+        self._protocols = mesh.relay.connected
         mesh.start(node_id)
 
     def send(self, peer: str, payload: bytes) -> bool:
@@ -210,8 +211,9 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         """Simulate a partition from all members, or end it. The keepers stay connected."""
         if self._mesh is not None:
             self._mesh.relay.is_paused = is_paused
-            for peer in list(self._mesh.relay.current) if is_paused else ():
-                self.drop(peer)
+            if is_paused:
+                for peer in list(self._mesh.relay.current):
+                    self.drop(peer)
 
     def drop(self, peer: str) -> bool:
         """Simulate a failed connection to a member, which reconnects. False if there is none."""
@@ -258,8 +260,9 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
     async def stop(self) -> None:
         """Flush queued messages for at most a second, and disconnect. Idempotent."""
         self.leave()
-        for keeper in self._mesh.keepers if self._mesh else ():
-            await keeper.wait_closed()
+        if self._mesh:
+            for keeper in self._mesh.keepers:
+                await keeper.wait_closed()
 
     async def keep(
         self,

@@ -122,7 +122,9 @@ class AddressBook:
     def addresses_of(self, peer: str) -> Iterator[Address]:
         """Return the addresses of a peer, as far as they are valid."""
         entry = self.entries.get(peer)
-        for text in () if entry is None else entry.addresses:
+        if entry is None:
+            return
+        for text in entry.addresses:
             try:
                 yield parse_address(text)
             except ValueError:

@@ -231,7 +231,8 @@ class TlsConnection(asyncio.Protocol):
         self._is_encrypted = True
         self.protocol = self._tls.selected_alpn_protocol() or ""
         self.ends = self._name_ends(self._tls, handshake)
-        self._read, self._encrypt = self._tls.read, self._tls.write
+        self._read = self._tls.read
+        self._encrypt = self._tls.write
         self._owner.on_encrypted(self)
         return not self._is_closed
 

@@ -169,7 +169,8 @@ class Mesh:
 
     def _wanted(self, now: float) -> dict[Address, float]:
         """Return the addresses to connect to, each with the delay of its first attempt."""
-        connected, dialer = self._connected, self._dialer
+        connected = self._connected
+        dialer = self._dialer
         wanted: dict[Address, float] = {}
         names = set(map(name_of, connected)) - {""}
         for peer in self.book.entries.keys() - connected.keys() - {self._member}:
@@ -287,7 +288,8 @@ class Mesh:
         self.table.yield_to(own, newer, self.stop)
 
     def _wants(self, peering: Peering) -> bool:
-        now, connected = self._loop.time(), self._connected
+        now = self._loop.time()
+        connected = self._connected
         is_needed = peering.info is None or peering.info.needed
         return self._interest.needs(peering.peer, now, connected) or (
             is_needed and self._interest.accepts(peering.peer, now, connected)
@@ -320,7 +322,8 @@ class Interest:
 
     def choose(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
         """Set the needed peers; None: all."""
-        self._needed, self._accepts_others = needed, accept_others
+        self._needed = needed
+        self._accepts_others = accept_others
         self._lonely_since = None
 
     def needs_all(self, now: float, connected: Collection[str]) -> bool:

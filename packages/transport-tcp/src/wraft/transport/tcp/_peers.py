@@ -116,7 +116,8 @@ class TcpPeers(PeerTable[Peering]):  # type: ignore[type-var]
     def _on_first_frame(self, peering: Peering, frame: bytes) -> None:
         """The peer has chosen this connection. Or it says that a newer incarnation of us runs."""
         if frame[:1] == _SUPERSEDED:
-            if isinstance(superseded := decode(frame), Superseded):
+            superseded = decode(frame)
+            if isinstance(superseded, Superseded):
                 self.fence.on_frame(peering.protocol, superseded)
             return
         self._use(peering)

@@ -99,8 +99,10 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
                 self._listen, lambda: mesh.make_connection(server=True), mesh.handshakes
             )
             await listener.start()
-            self._listener, self.port = listener, listener.port
-        self._mesh, self._protocols = mesh, mesh.table.connected
+            self._listener = listener
+            self.port = listener.port
+        self._mesh = mesh
+        self._protocols = mesh.table.connected
         mesh.start(self._own_addresses())
 
     def _own_addresses(self) -> OwnAddresses:

@@ -125,7 +125,8 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC):
         :param needed: the peers that this member needs, or None for all
         :param accept_others: whether to accept connections from other peers
         """
-        self._needed, self._accepts_others = needed, accept_others
+        self._needed = needed
+        self._accepts_others = accept_others
         if self._mesh is not None:
             self._mesh.choose_peers(needed, accept_others=accept_others)
 

@@ -66,7 +66,8 @@ def start_sending(
         _choose(raft, leadership, fast)
     elif fast.others:
         return None
-    fast.sent_to_all, leadership.batch_deadline = raft.log.last_index, inf
+    fast.sent_to_all = raft.log.last_index
+    leadership.batch_deadline = inf
     asked, fast.lacks_round = fast.lacks_round, frozenset()
     return asked
 
@@ -93,7 +94,8 @@ def _choose(raft: RaftState, leadership: Leadership, fast: FastQuorum) -> None:
     """Choose the fastest quorum, unless the current one is not much slower."""
     configuration = raft.configuration
     if configuration is not fast.configuration:
-        fast.configuration, fast.members = configuration, None
+        fast.configuration = configuration
+        fast.members = None
     times = {
         voter: _expected_time(raft, leadership, fast, voter) for voter in configuration.all_voters
     }
@@ -107,7 +109,8 @@ def _choose(raft: RaftState, leadership: Leadership, fast: FastQuorum) -> None:
         if present <= TOLERANCE * slowest:
             slowest, quorum = present, fast.members
     if slowest < raft.config.heartbeat_interval:
-        fast.members, fast.peers = quorum, quorum - {raft.node_id}
+        fast.members = quorum
+        fast.peers = quorum - {raft.node_id}
         fast.others = frozenset(leadership.progress) - quorum
     else:
         fast.members, fast.others = None, frozenset()

@@ -48,7 +48,8 @@ def on_change(
     """
     change = leadership.change
     if change is not None and change.request.name == request.name:
-        change.origin, change.request = origin, request
+        change.origin = origin
+        change.request = request
         return
     configuration = raft.configuration
     if configuration.change != request.name and (

@@ -90,7 +90,8 @@ class Writers(_Callers):
         return self._last_name
 
     def call(self, member_name: NodeId) -> None:
-        cluster, member = self._cluster, self._cluster.members[member_name]
+        cluster = self._cluster
+        member = self._cluster.members[member_name]
         if not member.running:
             return
         name = self.new_name()
@@ -128,7 +129,8 @@ class Writers(_Callers):
         if not self._active:
             return
         cluster = self._cluster
-        running, leaders = cluster.running, cluster.leaders
+        running = cluster.running
+        leaders = cluster.leaders
         self._rounds += 1
         rng = cluster.events.rng(f"writes.{self._rounds}")
         if running:
@@ -164,7 +166,8 @@ class Readers(_Callers):
             self._cluster.schedule.after(0.0, self._read_somewhere)
 
     def call(self, member_name: NodeId) -> None:
-        cluster, member = self._cluster, self._cluster.members[member_name]
+        cluster = self._cluster
+        member = self._cluster.members[member_name]
         if not member.running:
             return
         self._last_number += 1
@@ -186,7 +189,8 @@ class Readers(_Callers):
         expected: int,
         error: RaftError | None,
     ) -> None:
-        cluster, call = self._cluster, ("read", number)
+        cluster = self._cluster
+        call = ("read", number)
         self._end(number, succeeded=error is None)
         if error is not None:
             cluster.record("read failed", number)
@@ -204,7 +208,8 @@ class Readers(_Callers):
             self._cluster.schedule.after(self._pause(), self._read_again)
 
     def _read_somewhere(self) -> None:
-        names, leaders = self._cluster.running, self._cluster.leaders
+        names = self._cluster.running
+        leaders = self._cluster.leaders
         if leaders and self._rng.random() < 0.5:
             names = leaders
         if names:

@@ -44,7 +44,8 @@ class LostStorages(Actor):
         if not cluster.intact_quorum.remains_without(name):
             return
         cluster.record("lost storage", name)
-        cluster.counts["lost storage of a leader"] += name in cluster.leaders
+        if name in cluster.leaders:
+            cluster.counts["lost storage of a leader"] += 1
         cluster.crash(name)
         cluster.retired.add(name)
         self._lost.add(name)
@@ -103,9 +104,11 @@ class Clones(Actor):
         return name
 
     def _clone(self, name: NodeId, image: StorageImage, rng: Random) -> None:
-        cluster, storage = self._cluster, self._cluster.members[name].storage
+        cluster = self._cluster
+        storage = self._cluster.members[name].storage
         cluster.record("clone", name)
-        cluster.counts["clone of a leader"] += name in cluster.leaders
+        if name in cluster.leaders:
+            cluster.counts["clone of a leader"] += 1
         cluster.crash(name, clean=True)
         cluster.clone_detection.cloned(name, storage.durable.term, at_start=rng.random() < 0.25)
         storage.restore(image)
@@ -192,7 +195,9 @@ class LostMajorities(Actor):
 
         :raises InvariantViolated: the recovery changed more than it should
         """
-        cluster, name, storage = self._cluster, survivor.node_id, survivor.storage
+        cluster = self._cluster
+        name = survivor.node_id
+        storage = survivor.storage
         before = restore(storage.load(), name)
         agreed = cluster.invariants.state_machine_safety.last_applied(storage.durable)
         try:

@@ -34,7 +34,8 @@ class MemberFaults(Actor):
 
     def crash(self, one: NodeId, rng: Random) -> None:
         """Crash one member, or all of them."""
-        cluster, profile = self._cluster, self._profile
+        cluster = self._cluster
+        profile = self._profile
         everyone = rng.random() < profile.crash_all
         for name in cluster.started if everyone else [one]:
             cluster.record("crash", name)
@@ -71,7 +72,8 @@ class MemberFaults(Actor):
 
     def _shut_down(self, name: NodeId, rng: Random) -> None:
         """Stop a member cleanly, either immediately (like a closed page) or after a transfer."""
-        cluster, member = self._cluster, self._cluster.members[name]
+        cluster = self._cluster
+        member = self._cluster.members[name]
         if member.driver is None or not member.running or member.paused:
             return
         down = random_delay(rng, cluster.profile.down_time)
@@ -87,7 +89,8 @@ class MemberFaults(Actor):
         cluster.schedule.after(rng.random() * limit, self._stop, name, incarnation, down)
 
     def _stop(self, name: NodeId, incarnation: int, down: float) -> None:
-        cluster, member = self._cluster, self._cluster.members[name]
+        cluster = self._cluster
+        member = self._cluster.members[name]
         if (
             cluster.events.active
             and member.incarnation == incarnation
@@ -107,7 +110,8 @@ class StorageFaults(Actor):
 
     def start(self) -> None:
         profile = self._profile
-        slow, stall = partial(self._slow_down, "slow"), partial(self._slow_down, "stalled")
+        slow = partial(self._slow_down, "slow")
+        stall = partial(self._slow_down, "stalled")
         self._repeat_at_member("slow-storage", profile.slow_storage_every, slow)
         self._repeat_at_member("stalled-storage", profile.stalled_storage_every, stall)
         self._repeat_at_member("full-storage", profile.full_storage_every, self._fill)
@@ -121,7 +125,8 @@ class StorageFaults(Actor):
 
     def _slow_down(self, flag: str, name: NodeId, rng: Random) -> None:
         """Make a storage "slow" or "stalled" for a while. A stall outlasts an election timeout."""
-        cluster, storage = self._cluster, self._cluster.members[name].storage
+        cluster = self._cluster
+        storage = self._cluster.members[name].storage
         cluster.record(f"{flag} storage", name)
         setattr(storage, flag, True)
         seconds = random_delay(rng, self._profile.slow_storage_length)

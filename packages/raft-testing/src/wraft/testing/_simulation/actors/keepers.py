@@ -43,11 +43,12 @@ class Keepers(Actor):
         return [name for name in self._cluster.keepers if name not in self._cluster.retired]
 
     def _set_keepers(self, name: NodeId, rng: Random) -> None:
-        cluster, member = self._cluster, self._cluster.members[name]
+        cluster = self._cluster
+        member = self._cluster.members[name]
         if member.driver is None or not member.running:
             return
         count = rng.choice([1, 3])
-        wanted = count + (rng.random() < 0.3)
+        wanted = count + 1 if rng.random() < 0.3 else count
         while len(self._intact()) < wanted and len(cluster.keepers) < _MAX_KEEPERS:
             cluster.add_keeper()
         intact = self._intact()
@@ -83,10 +84,12 @@ class Keepers(Actor):
             cluster.schedule.after(number * 0.003, self._writers.call, leader)
 
     def _fail(self, rng: Random) -> None:
-        cluster, intact = self._cluster, self._intact()
+        cluster = self._cluster
+        intact = self._intact()
         if not intact:
             return
-        name, kind = rng.choice(intact), rng.random()
+        name = rng.choice(intact)
+        kind = rng.random()
         if kind < 0.15 and cluster.intact_quorum.remains_without(name):
             cluster.record("keeper lost its disk", name)
             cluster.crash_keeper(name)

@@ -26,7 +26,8 @@ class Operators(Actor):
 
     def _pick(self, rng: Random) -> Driver | None:
         """Pick a running member. Leaders are more likely."""
-        names, leaders = self._cluster.running, self._cluster.leaders
+        names = self._cluster.running
+        leaders = self._cluster.leaders
         if leaders and rng.random() < 0.5:
             names = [name for name in names if name in leaders]
         return self._cluster.members[rng.choice(names)].driver if names else None
@@ -35,7 +36,8 @@ class Operators(Actor):
         driver = self._pick(rng)
         if driver is None or not driver.raft.configuration.members:
             return
-        cluster, raft = self._cluster, driver.raft
+        cluster = self._cluster
+        raft = driver.raft
         change = self._random_change(raft.configuration, rng)
         if cluster.history_of(raft.node_id) is not cluster.histories[-1]:
             # Old members that have removed the survivor would ignore the new generation forever.
@@ -89,7 +91,8 @@ class Updates(Actor):
         self._repeat_at_member("update", self._profile.update_every, self._update)
 
     def _update(self, name: NodeId, rng: Random) -> None:
-        cluster, member = self._cluster, self._cluster.members[name]
+        cluster = self._cluster
+        member = self._cluster.members[name]
         now = PROGRAMS.index(member.program)
         new = max(now - 1, 0) if rng.random() < _DOWNGRADES else min(now + 1, len(PROGRAMS) - 1)
         member.program = PROGRAMS[new]
@@ -146,7 +149,8 @@ class Edits(Actor):
         if rng.random() < 0.25:
             del names[rng.randrange(1, len(names)) :]
             cluster.record("deployment abandoned")
-        gap, grace = rng.choice([0.0, 0.0, 0.1, 0.4]), rng.choice([0.0, _CLEAN_STOP])
+        gap = rng.choice([0.0, 0.0, 0.1, 0.4])
+        grace = rng.choice([0.0, _CLEAN_STOP])
         cluster.record(event, program.__name__, names, gap, grace)
         for turn, name in enumerate(names):
             cluster.schedule.after(turn * gap, self._install, name, program, grace)

@@ -127,7 +127,8 @@ class AppHost:
         elif fragment.overview:
             await self._show_overview()
         elif fragment.new is not None:
-            choose_kind(self._tab.store(key := self._settings.new_key(fragment.new)))
+            key = self._settings.new_key(fragment.new)
+            choose_kind(self._tab.store(key))
             await self._enter(key, bootstrap=True, is_visit=True)
         else:
             await self._open_last()
@@ -214,7 +215,8 @@ class AppHost:
     def _on_hash_change(self, _event: Any) -> None:
         text = str(location.hash)
         fragment = parse_fragment(text)
-        runner, viewing = self._tab.runner, self._tab.viewing
+        runner = self._tab.runner
+        viewing = self._tab.viewing
         if find_owner_secret(text) is not None:
             location.reload()
         elif viewing is not None and (fragment.view_key == viewing.key or text.startswith("#/")):

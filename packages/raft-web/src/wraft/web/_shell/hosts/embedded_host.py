@@ -111,7 +111,8 @@ class EmbeddedHost:
             await self._document.attach(bar=True)
 
     async def _run(self, run: Callable[..., Any], *, create: bool, take_over: bool) -> None:
-        tab, noun = self._tab, self._settings.noun
+        tab = self._tab
+        noun = self._settings.noun
         tab.listeners.add(window, "hashchange", self._on_hash_change)
         tab.listeners.add(window, "pageshow", self._on_page_show)
         tab.open(on_poll=self._poll)
@@ -145,7 +146,8 @@ class EmbeddedHost:
         return self.key, link.route if link.key == self.key else "/"
 
     def _end(self, why: str) -> None:
-        self.saving, self.error = Saving(Level.HALTED, why), why
+        self.saving = Saving(Level.HALTED, why)
+        self.error = why
         self._document.clear("bar")
         if not self._closing:
             self._messages.show(why)
@@ -240,7 +242,7 @@ class EmbeddedHost:
             self._shown.set_result(None)
 
     def _on_message(self, sender: str, data: bytes) -> None:
-        for receiver in [*self._receivers]:
+        for receiver in list(self._receivers):
             receiver(sender, data)
 
     def _read_screen(self) -> bool:
@@ -248,7 +250,8 @@ class EmbeddedHost:
         before = self.saving, self.error
         if self._tab.presenter is not None:
             screen = self._tab.presenter.screen()
-            self.saving, self.error = CONNECTING if screen.opening else screen.saving, screen.error
+            self.saving = CONNECTING if screen.opening else screen.saving
+            self.error = screen.error
         return before != (self.saving, self.error)
 
     def _poll(self) -> None:
@@ -264,14 +267,15 @@ class EmbeddedHost:
         self._notify()
 
     def _notify(self) -> None:
-        for observer in [*self._observers]:
+        for observer in list(self._observers):
             try:
                 observer()
             except Exception as error:  # noqa: BLE001  (the page's code; the others must hear)
                 self._room.report(error)
 
     def _on_hash_change(self, _event: Any) -> None:
-        fragment, runner = parse_fragment(str(location.hash)), self._tab.runner
+        fragment = parse_fragment(str(location.hash))
+        runner = self._tab.runner
         if runner is None or self._settings.link:
             return
         if fragment.key in {None, self.key}:  # Back can lead to an address without a key.
@@ -362,7 +366,8 @@ def _div(attribute: str, value: str, *children: JsElement) -> JsElement:
 
 def _invitation_in_address() -> str | None:
     """Return the key in the page's address; None if that is not an invite link."""
-    query, text = str(location.search), str(location.hash)
+    query = str(location.search)
+    text = str(location.hash)
     repaired = repair_link(query, text)
     if repaired is None and query == LINK_QUERY:
         raise CannotJoin("This link is not complete: its end was cut off. Ask for it again.")

@@ -106,7 +106,8 @@ class ParentPage:
 
     async def _report_changes(self) -> None:
         """Poll, because an observer of the log would slow down every write."""
-        document, sent = self._document, None
+        document = self._document
+        sent = None
         while True:
             if (presenter := self._tab.presenter) is not None:
                 if self._instruction.is_cut_off:
@@ -152,7 +153,8 @@ def describe_entry(entry: Entry) -> str:
         return "new leader"
     if entry.kind == CONFIGURATION:
         configuration = decode_configuration(entry.data)
-        voters, members = len(configuration.voters), len(configuration.members)
+        voters = len(configuration.voters)
+        members = len(configuration.members)
         if configuration.is_joint:
             return f"voters: {len(configuration.outgoing)} → {voters}"
         return f"members: {members}, voters: {voters}"

@@ -203,7 +203,8 @@ class Tab:
 
     def _token(self) -> Callable[[], Awaitable[str]] | None:
         """Return what gets a token for the introducers, if they need one."""
-        document, url = self._document, self._document.settings.token_url
+        document = self._document
+        url = self._document.settings.token_url
 
         async def fetch() -> str:
             options = document.js_object(cache="no-store", credentials="include")

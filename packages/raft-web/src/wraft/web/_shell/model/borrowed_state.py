@@ -67,7 +67,7 @@ class BorrowedState:
         waits = bool(status.connected) and status.leader is None and status.error is None
         if self._without_leader.seconds(holds=waits) < BORROW_AFTER:
             return
-        for peer in sorted({*status.connected} - {*self._asked, *status.peers.other_clusters}):
+        for peer in sorted(set(status.connected) - {*self._asked, *status.peers.other_clusters}):
             if not is_keeper(peer):
                 self._asked.add(peer)
                 self._scheduler.spawn(self._fetch(peer))
@@ -81,8 +81,10 @@ class BorrowedState:
             self.error = error
             return
         except RaftError:
-            index, contents = 0, None  # The next poll asks again.
+            index = 0
+            contents = None  # The next poll asks again.
         self._asked.discard(peer)
         if index > self._index:
-            self._index, self.error = index, None
+            self._index = index
+            self.error = None
             self._changed(contents)

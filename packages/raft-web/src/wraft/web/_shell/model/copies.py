@@ -15,7 +15,7 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 from math import inf
-from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple, cast
 
 from msgspec import DecodeError
 
@@ -43,15 +43,30 @@ if TYPE_CHECKING:
 MAX_VERSIONS: Final = 5
 """Without a limit, another device could fill the whole site's storage."""
 
-Reason = Literal["replaced", "corrupt", "cloned", "unreadable", "outdated"]
+Reason = Literal["replaced", "forked", "corrupt", "cloned", "unreadable", "outdated"]
+
+Source = Literal["discarded", "journal"]
+"""A version from the journal of another link may have items that its pending changes refer to."""
 
 
 class Version(NamedTuple):
     """A discarded state."""
 
-    reason: str  # ends with "-journal" if it was read from the journal of another link
+    reason: Reason
     text: str
+    source: Source = "discarded"
     item: str = ""  # in local storage; "" if it did not fit
+
+
+def _stored_versions(store: ClusterStore) -> list[Version]:
+    """Return what `Copies._store_version` has written, oldest first."""
+    prefix = store.item_key(OLD_VERSIONS)
+    versions = []
+    for item in sorted(keys_under(store.area, prefix)):
+        _, source, reason = item.removeprefix(prefix).split("/")
+        text = str(store.area.getItem(item))
+        versions.append(Version(cast("Reason", reason), text, cast("Source", source), item))
+    return versions
 
 
 async def open_copy(text: str, new: ClusterStore, empty: Any) -> None:
@@ -61,14 +76,16 @@ async def open_copy(text: str, new: ClusterStore, empty: Any) -> None:
     """
     state, old, metadata = decode_file(text, new.app, empty)
     # The log's clock never goes back, and a timer that cannot be read would stop every member.
-    commands, now = Codec(state).commands, time.time()
+    commands = Codec(state).commands
+    now = time.time()
     convert = Converter(type(state), stored_version(state)).convert
     highest = now * 1e6  # No honest list sets a timer every microsecond.
     timeline = Timeline("", min(old.now, now), old.next_timer if old.next_timer < highest else 1)
     for number, timer in old.timers.items():
         with suppress(DecodeError, OverflowError):
             commands.decode_all([convert(timer.command, timer.version)])
-            timeline.update({number: timer} if number < highest else {})
+            if number < highest:
+                timeline.update({number: timer})
     member = new_member_id(secrets.token_hex(4))  # with a name: see `identify_member`
     try:
         await prepare_bootstrap(new.open(member), member, Contents(state, timeline, metadata))
@@ -104,7 +121,7 @@ class Copies:
         self._prefix = store.item_key(OLD_VERSIONS)
         self._unstored: Version | None = None
         """The latest one that `keep` has refused."""
-        self._waived = ""
+        self._waived: Reason | None = None
         """The reason of that one, if the user has deleted it."""
         self._compared_at: float = 0
         """The applied index at the last comparison; infinite if there is nothing to compare."""
@@ -135,7 +152,7 @@ class Copies:
         is_current = status.leader and has_data(status) and not (status.error or status.state.error)
         if not is_current or status.applied_index <= self._compared_at:
             return
-        versions = self._stored()
+        versions = _stored_versions(self.store)
         self._compared_at = status.applied_index if versions and self.missing else inf
         for version in versions:
             with suppress(Exception):  # The app's code may raise.
@@ -148,7 +165,7 @@ class Copies:
 
     def retire(self, file: str) -> None:
         """Turn a discarded state into a daily version."""
-        for version in self._stored():
+        for version in _stored_versions(self.store):
             if version.text == file:
                 with suppress(Exception):  # Without space for the copy, the version stays.
                     self.daily.add(file)
@@ -161,17 +178,19 @@ class Copies:
         :param closer: the member that continued `old` here, or None if `old` is a fork. A device
             that never saw this member close it may have changes that the member lacked
         """
-        fits, is_fork = True, closer is None
-        for item in keys_under(old.area, old.item_key(OLD_VERSIONS)):
-            reason = "forked" if is_fork else item.rpartition("/")[2]
-            if not self._store_version(str(old.area.getItem(item)), reason):
+        fits = True
+        is_fork = closer is None
+        for version in _stored_versions(old):
+            adopted = Version("forked", version.text) if is_fork else version
+            if not self._store_version(adopted):
                 fits = False
             elif old.moved_to == self.store.key:  # A mere visit must not take it away.
-                old.area.removeItem(item)
+                old.area.removeItem(version.item)
         try:
             if self.missing and (contents := await old.salvage(self._make_state(), closer)):
-                reason = "forked-journal" if is_fork else "replaced-journal"
-                fits &= self._store_version(encode_file(old.app, contents, old.kind), reason)
+                reason: Reason = "forked" if is_fork else "replaced"
+                text = encode_file(old.app, contents, old.kind)
+                fits &= self._store_version(Version(reason, text, source="journal"))
         finally:
             self._compared_at = 0
             self._changed()
@@ -184,13 +203,6 @@ class Copies:
         """
         if not self.keep(lambda: contents, "corrupt"):
             raise StorageFull("this browser has no space for it")
-
-    def _stored(self) -> list[Version]:
-        area = self.store.area
-        return [
-            Version(item.rpartition("/")[2], str(area.getItem(item)), item)
-            for item in sorted(keys_under(area, self._prefix))
-        ]
 
     def state_in(self, text: str) -> Any:
         return decode_file(text, self.store.app, self._make_state()).state
@@ -208,36 +220,44 @@ class Copies:
         except Exception:  # noqa: BLE001  (the app's code)
             return False
         self._compared_at = inf  # The current state is the one that is about to be discarded.
-        is_safe = is_nothing or self._store_version(text, reason)
+        version = Version(reason, text)
+        is_safe = is_nothing or self._store_version(version)
         if is_safe and reason not in {"replaced", "cloned"}:  # `clear_member` flushes those.
             self._scheduler.spawn(self.store.flush())
         if self._waived == reason:
-            is_safe, self._waived = True, ""
-        self._unstored = None if is_safe else Version(reason, text)
+            is_safe = True
+            self._waived = None
+        self._unstored = None if is_safe else version
         self._changed()
         return is_safe
 
-    def _store_version(self, text: str, reason: str) -> bool:
-        stored, is_journal = self._stored(), reason.endswith("-journal")  # Its reason must be kept.
-        if any(one.text == text and (one.reason == reason or not is_journal) for one in stored):
+    def _store_version(self, version: Version) -> bool:
+        """Store a version unless it is a duplicate, and return whether it is now stored."""
+        stored = _stored_versions(self.store)
+        same = [one for one in stored if one.text == version.text]
+        if version.source == "journal":  # Pending changes wait for it, so its source must be kept.
+            same = [one for one in same if one.source == "journal" and one.reason == version.reason]
+        if same:
             return True
         if len(stored) < MAX_VERSIONS:
             last = stored[-1].item.removeprefix(self._prefix).partition("/")[0] if stored else 0
+            item = f"{self._prefix}{int(last) + 1:06}/{version.source}/{version.reason}"
             with suppress(Exception):  # JsException exists only inside Pyodide.
-                self.store.area.setItem(f"{self._prefix}{int(last) + 1:06}/{reason}", text)
+                self.store.area.setItem(item, version.text)
                 return True
         return False
 
     def set_aside(self) -> list[Version]:
         """Return the discarded states, oldest first."""
-        return self._stored() + ([self._unstored] if self._unstored else [])
+        return _stored_versions(self.store) + ([self._unstored] if self._unstored else [])
 
     def delete(self, version: Version) -> None:
         """Delete a discarded state, because the user has asked for that."""
         if version.item:
             self.store.area.removeItem(version.item)
         else:
-            self._unstored, self._waived = None, version.reason
+            self._unstored = None
+            self._waived = version.reason
         self._changed()
 
     async def restore(self, file: str) -> str:

@@ -62,7 +62,8 @@ class DailyVersions:
         is_due = all(_day(saved_at(item)) != _day(now) for item in items)
         if is_due and status.quota.state_bytes < QUOTA:  # A larger one is not worth compressing.
             with suppress(Exception):  # The app's code may raise, and the browser may refuse.
-                if not is_empty(contents := read(), make_state()):
+                contents = read()
+                if not is_empty(contents, make_state()):
                     text = encode_file(self._app, contents)
                     self.add(text)
                     self.remove(one for one in items[:1] if self.read(one) == text)
@@ -77,7 +78,8 @@ class DailyVersions:
 
     def add(self, text: str) -> None:
         """Store a copy as the newest version. Raises the browser's refusal."""
-        prefix, packed = self._prefixes()[0], zlib.compress(text.encode()).decode("latin-1")
+        prefix = self._prefixes()[0]
+        packed = zlib.compress(text.encode()).decode("latin-1")
         items = (f"{prefix}{second}" for second in count(round(time.time())))
         self._area.setItem(next(one for one in items if not self._area.getItem(one)), packed)
 
@@ -91,7 +93,8 @@ class DailyVersions:
         Clusters that the user has only visited yield first, as any site can redirect to its own.
         The others get equal shares, so that a member of one cannot evict the versions of another.
         """
-        area, prefix = self._area, DAILY_VERSIONS.partition("{")[0]
+        area = self._area
+        prefix = DAILY_VERSIONS.partition("{")[0]
         if not (items := keys_under(area, prefix)):
             return
         space = min(MAX_DAILY_UNITS, QUOTA // 2 - usage(area, "") + usage(area, prefix))
@@ -101,9 +104,11 @@ class DailyVersions:
             for name, bookmark in bookmarks_of(area, app).items()
             if bookmark.used or bookmark.is_chosen or bookmark.moved_to
         )
-        totals, ranked = Counter[str](), []
+        totals = Counter[str]()
+        ranked = []
         for item in sorted(items, key=saved_at, reverse=True):
-            size, cluster = len(item) + len(str(area.getItem(item))), item.rpartition("/")[0]
+            size = len(item) + len(str(area.getItem(item)))
+            cluster = item.rpartition("/")[0]
             totals[cluster] += size
             ranked.append((not item.startswith(used), totals[cluster], item, size))
         for *_, item, size in sorted(ranked):

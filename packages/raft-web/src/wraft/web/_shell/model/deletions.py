@@ -58,7 +58,8 @@ class Deletions:
             return
         if status.error or status.state.error or not has_data(status):
             return
-        self._checked_index, started = status.applied_index, time.monotonic()
+        self._checked_index = status.applied_index
+        started = time.monotonic()
         with suppress(Exception):  # The app's code may raise, and the browser may refuse.
             contents = self._read()
             self._compare(_Sample(contents, _size_of(contents.state)), started)
@@ -67,7 +68,8 @@ class Deletions:
     def _compare(self, sample: _Sample, now: float) -> None:
         last, self._last = self._last, sample
         if last is None or sample.size > last.size:
-            self._before, self._series_ends = None, -inf
+            self._before = None
+            self._series_ends = -inf
         elif sample.size < last.size:
             if now > self._series_ends:
                 self._before = last

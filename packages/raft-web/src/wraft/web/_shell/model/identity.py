@@ -151,7 +151,8 @@ class Directory:
         entries = {key: value for key, value in metadata.items() if key.startswith(PERSON)}
         if entries == self.metadata:
             return
-        self.metadata, self.profiles = entries, {}
+        self.metadata = entries
+        self.profiles = {}
         for person, entry in people_in(entries).items():
             name = clean_name(entry.name) or "?"
             colour = entry.colour % len(COLOURS)
@@ -193,7 +194,9 @@ class Identity:
     @property
     def profile(self) -> Profile:
         """The person. A name that is another person's here does not count as chosen."""
-        person, own, listed = self._notes.person, self._own, self.directory.profiles
+        person = self._notes.person
+        own = self._own
+        listed = self.directory.profiles
         if other := self._notes.continues_as:
             return listed.get(other.id, other)
         if known := self._notes.renamed or listed.get(person):
@@ -243,14 +246,17 @@ class Identity:
 
     def inherit(self, earlier: Iterable[ClusterStore]) -> None:
         """On arrival, be the same person as under the latest of these earlier links."""
-        for store in () if self.has_arrived else earlier:
+        if self.has_arrived:
+            return
+        for store in earlier:
             if (old := store.load(IDENTITY, _Notes)).person:
                 self._note(**asdict(old))
                 return
 
     def unpublished(self) -> dict[str, bytes]:
         """Return the metadata that the cluster lacks about this person."""
-        profile, listed = self.profile, self.directory.metadata
+        profile = self.profile
+        listed = self.directory.metadata
         if not (profile.chosen and self.can_rename):
             return {}
         entry = msgspec.json.encode(Listing(profile.name, profile.colour))

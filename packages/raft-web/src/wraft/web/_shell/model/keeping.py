@@ -65,7 +65,9 @@ class Keeping:
 
     def on_invite(self) -> None:
         """Call this when the invite dialog opens."""
-        self.error, self._invited_at, self._next_attempt = None, time.monotonic(), 0.0
+        self.error = None
+        self._invited_at = time.monotonic()
+        self._next_attempt = 0.0
         self.poll(self._node.status())
 
     async def keep(self, *, replace: bool = False) -> None:
@@ -80,7 +82,7 @@ class Keeping:
         is_due = may_decide and self._storing is None and time.monotonic() >= self._next_attempt
         lacks_copy = any(one.keeper_id not in status.keepers for one in keepers)
         # Without their majority, an empty copy could get no vote, and would only hide the loss.
-        voting = [*filter(is_keeper, status.voters)]
+        voting = [voter for voter in status.voters if is_keeper(voter)]
         can_commit = not voting or 2 * sum(one.keeper_id in voting for one in keepers) > len(voting)
         is_possible = is_due and lacks_copy and can_commit and all(one.connected for one in keepers)
         if is_possible and self._is_used(status):
@@ -136,5 +138,6 @@ class Keeping:
                 self._storing = None
                 self._scheduler.redraw()
 
-        self.error, self._storing = None, self._scheduler.spawn(store())
+        self._storing = self._scheduler.spawn(store())
+        self.error = None
         self._scheduler.redraw()

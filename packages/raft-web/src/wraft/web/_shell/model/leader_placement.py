@@ -21,8 +21,11 @@ class LeaderPlacement:
     """Compares a read, which travels like a write, with a `ping` that goes to the keepers."""
 
     def __init__(self, scheduler: Scheduler, node: Node[Any], ping: Callable[[], Any]) -> None:
-        self._scheduler, self._node, self._ping = scheduler, node, ping
-        self._next_probe, self._backoff = 0.0, _FIRST_BACKOFF
+        self._scheduler = scheduler
+        self._node = node
+        self._ping = ping
+        self._next_probe = 0.0
+        self._backoff = _FIRST_BACKOFF
 
     def poll(self, status: Status) -> None:
         """Call this periodically while a change is pending and the page is visible."""
@@ -32,7 +35,8 @@ class LeaderPlacement:
             self._scheduler.spawn(self._attempt(status.term))
 
     async def _attempt(self, term: int) -> None:
-        node, pause = self._node, _PROBE_INTERVAL
+        node = self._node
+        pause = _PROBE_INTERVAL
         with suppress(RaftError):
             for _ in range(_PROBES):
                 read = node.admin.confirm_leader()

@@ -252,7 +252,8 @@ class LinkRotation:
     def make(self, kind: Kind) -> None:
         """Start to make a link of this kind. A failure sets `error`."""
         if not self.is_busy:
-            self.kind, self.error = kind, None
+            self.kind = kind
+            self.error = None
             self._start("make", self._make)
 
     async def _make(self) -> None:
@@ -264,7 +265,8 @@ class LinkRotation:
         self._scheduler.redraw()
 
     async def _close_cluster(self) -> None:
-        node, admin = self._node, self._node.admin
+        node = self._node
+        admin = self._node.admin
         if self.lacks_majority:
             raise NoLeader("there is no leader")
         if node.status().state.error is not None:
@@ -320,7 +322,8 @@ class LinkRotation:
 
     def note_predecessors(self, metadata: Mapping[str, bytes]) -> None:
         """Let forks find this cluster's changes. Call this before the user can make any."""
-        text, key = metadata.get(EARLIER, b"").decode("latin-1"), self._store.key
+        text = metadata.get(EARLIER, b"").decode("latin-1")
+        key = self._store.key
         pairs = enumerate(re.findall(r"([0-9a-f]{64}):(\S{1,128})", text)[:_MAX_EARLIER])
         self.note(earlier={_mask(proof, key, n): initiator for n, (proof, initiator) in pairs})
 

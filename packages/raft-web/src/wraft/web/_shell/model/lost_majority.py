@@ -68,7 +68,7 @@ def needs_new_cluster(status: Status) -> bool:
 def is_stuck(status: Status) -> bool:
     """Whether this member has stopped at an entry, and no connected voter can apply the log."""
     electable = status.learners if status.keepers else status.voters
-    able = ({*status.connected} & {*electable}) - {*status.state.outdated_members}
+    able = (set(status.connected) & set(electable)) - set(status.state.outdated_members)
     return status.state.stuck_entry > 0 and _lacks_leader(status) and not able
 
 

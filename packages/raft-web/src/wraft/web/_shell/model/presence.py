@@ -244,7 +244,7 @@ def _members_here(status: Status) -> frozenset[str]:
     members = {*status.voters, *status.learners}
     here = {peer for peer in status.connected if peer in members and not is_keeper(peer)}
     if here and status.node_id in status.learners and not status.keepers:
-        here |= {*status.learners} - {status.node_id}
+        here |= set(status.learners) - {status.node_id}
     return frozenset(here)
 
 
@@ -285,7 +285,8 @@ class Presence:
 
         Call this after each status change, and periodically to retry a failed attempt.
         """
-        identity, status = self.identity, self._node.status()
+        identity = self.identity
+        status = self._node.status()
         identity.directory.update(self._node.admin.metadata)
         was_owner = identity.ownership.is_owner
         identity.ownership.update(self._node.admin.metadata)

@@ -76,7 +76,9 @@ class FastWebLoop(FastLoop, WebLoop):  # type: ignore[misc]  # Pyodide has no ty
         :param is_framed: always use the ticker, because a frame that is scrolled out of view is
             throttled without being told
         """
-        self._ticker, self._document, self._is_framed = ticker, document, is_framed
+        self._ticker = ticker
+        self._document = document
+        self._is_framed = is_framed
         ticker.onmessage = self._make_handler(create_proxy(self._on_tick))
         document.addEventListener("visibilitychange", create_proxy(self._on_visibility_change))
         self._on_visibility_change(None)

@@ -65,7 +65,8 @@ class Network:
         if not document.has_webrtc() and self.keepers is None:
             return no_webrtc_notice(status, document.settings.noun)
         self._failures.on_connected(status.connected)
-        introducer, offline = self.introducer_state(), document.is_offline()
+        introducer = self.introducer_state()
+        offline = document.is_offline()
         return self._failures.describe(introducer, self.direct.error, offline=offline)
 
     def _on_event(self, event: TransportEvent) -> None:

@@ -97,7 +97,8 @@ class Presenter:
             keep_copy=lambda: copies.keep(room.salvage, "replaced"),
             on_removed=partial(self.rotation.note, offers=True),
         )
-        room.invite, room.open_menu = self._invite, self.menu.open
+        room.invite = self._invite
+        room.open_menu = self.menu.open
         self._opens_links = bool(document.settings.entry) and not document.settings.is_demo
         """False with `join` and in the demo, whose pages open no restored version or owner link."""
         self._deletions = Deletions(lambda: node.contents, copies.daily.keep)
@@ -114,7 +115,8 @@ class Presenter:
 
         :param is_new: this device has just made the data, so nobody else has it
         """
-        document, node = self.document, self.node
+        document = self.document
+        node = self.node
         # With `join`, the app may show the link itself.
         self.rotation.is_address_private = is_new and bool(document.settings.entry)
         self.room.continue_changes()
@@ -137,7 +139,8 @@ class Presenter:
                 self.rotation.note(is_new=False)
         document.show("bar", self._view)
         if document.app is None:
-            noun, follow = document.settings.noun, self.rotation.open
+            noun = document.settings.noun
+            follow = self.rotation.open
             document.show("opening", lambda: opening_view(self.screen().opening, noun, follow))
             document.show_screen("opening")
 
@@ -202,7 +205,8 @@ class Presenter:
 
     def poll(self) -> None:
         """Poll for changes that raise no event. Call this periodically, even while hidden."""
-        document, status = self.document, self.node.status()
+        document = self.document
+        status = self.node.status()
         self._check_newcomer()
         self.rotation.poll()
         self.room.people_bar.update()
@@ -275,9 +279,14 @@ class Presenter:
         return screen
 
     def _facts(self) -> Facts:
-        document, room, link, keeping = self.document, self.room, self.rotation, self.keeping
-        status, has_app = self.node.status(), document.app is not None
-        introducer, error = self.network.introducer_state(), self.network.error(status)
+        document = self.document
+        room = self.room
+        link = self.rotation
+        keeping = self.keeping
+        status = self.node.status()
+        has_app = document.app is not None
+        introducer = self.network.introducer_state()
+        error = self.network.error(status)
         noun = document.settings.noun
         if keeping is not None and not has_app and keeping.is_unreachable:
             error = error or connection.unreachable_keeper_notice(keeping, noun)
@@ -328,7 +337,7 @@ class Presenter:
             replaced_by=room.presence.names.get(link.initiator or ""),
             is_changing_kind=link.is_changing_kind,
             has_left_behind=bool(link.left_behind),
-            has_old_version=any(one.reason.endswith("-journal") for one in versions),
+            has_old_version=any(one.source == "journal" for one in versions),
             offers_new_link=link.notes.offers,
             link_error=link.error,
             awaits_keepers=link.awaits_keepers,
@@ -344,7 +353,8 @@ class Presenter:
 
     def _view(self) -> h.Child:
         """Return the banners, the bar, and the dialogs that they open."""
-        facts, people = self._facts(), self.room.people_bar
+        facts = self._facts()
+        people = self.room.people_bar
         screen = self._drawn = self._decide(facts)
         # Without the app there is nothing to say about its data, unless this device has stopped.
         if screen.opening and facts.status.error is None:
@@ -426,7 +436,8 @@ class Presenter:
 
     def _save_file(self) -> None:
         """Save all that this device has, including pending changes, as the storage may be full."""
-        facts, status = self._facts(), self.node.status()
+        facts = self._facts()
+        status = self.node.status()
         is_corrupt = status.node_id in status.comparison.corrupt_members
         is_behind = bool(status.state.error) or facts.is_outdated or not facts.has_app
         self._copy_dialogs.save_file(self.room.salvage, may_be_wrong=is_corrupt or is_behind)
@@ -436,7 +447,8 @@ class Presenter:
         if after_stop is AfterStop.REJOIN:
             await self.store.clear_member()
             return
-        member, status = self.node.node_id, self.node.status()
+        member = self.node.node_id
+        status = self.node.status()
         skip = (status.state.stuck_entry,) if status.state.stuck_entry else ()
         storage = self.store.open(member)
         forced = await force_new_cluster(storage, member, others_are_lost=True, skip=skip)

@@ -164,7 +164,8 @@ class MemberRoom(BaseRoom):
 
     def borrow(self, contents: Contents) -> None:
         """Show another device's state. The app gets a copy, so that it cannot alter an export."""
-        self.borrowed, self._borrowed_copy = contents, copy_contents(contents).state
+        self._borrowed_copy = copy_contents(contents).state
+        self.borrowed = contents
         self.ownership.update(contents.metadata)
 
     @property
@@ -286,7 +287,8 @@ class MemberRoom(BaseRoom):
 
     def enqueue_held(self) -> None:
         """Stop waiting for a name. Call it whenever the page may end: only the queue is stored."""
-        held, self._held = self._held or [], None
+        held = self._held or []
+        self._held = None
         for change in held:
             try:
                 self._enqueue(change.command, change.done)
@@ -295,9 +297,10 @@ class MemberRoom(BaseRoom):
 
     def _on_end(self, outcome: Any, *, is_quiet: bool = False) -> None:
         if isinstance(outcome, RaftError):
-            for change in () if self._keeps_refused else self._node.queued:
-                if change.error is outcome:
-                    self._node.discard(change)
+            if not self._keeps_refused:
+                for change in self._node.queued:
+                    if change.error is outcome:
+                        self._node.discard(change)
             if not (is_quiet and isinstance(outcome, Refused)):
                 self._on_failure(outcome)
 

@@ -97,7 +97,8 @@ class Viewing:
             self._update_copy()
 
     def _update_link(self) -> None:
-        document, app = self._document, self._document.settings.name
+        document = self._document
+        app = self._document.settings.name
         link = ViewLink(str(self.key), document.title[:MAX_TITLE])
         if self._status.is_replaced:
             link.forget(self._area(), app)
@@ -106,12 +107,15 @@ class Viewing:
             link.save(self._area(), app)
 
     def _update_copy(self) -> None:
-        viewer, versions, now = self._viewer, self._versions(), time.monotonic()
+        viewer = self._viewer
+        versions = self._versions()
+        now = time.monotonic()
         is_due = (viewer.index, viewer.term) != self._saved_entry and now >= self._next_save
         if self._status.is_replaced:
             versions.remove(versions.items())
         elif is_due and self._status.has_data and not viewer.error:
-            self._saved_entry, self._next_save = (viewer.index, viewer.term), now + _SAVE_INTERVAL
+            self._saved_entry = (viewer.index, viewer.term)
+            self._next_save = now + _SAVE_INTERVAL
             contents = Contents(
                 viewer.copy_state(), Timeline(), viewer.configuration.metadata_by_name
             )
@@ -139,7 +143,8 @@ class Viewing:
             asyncio.get_running_loop().call_soon(self._choose_screen)  # after the viewer's work
 
     def _choose_screen(self) -> None:
-        document, error = self._document, self._viewer.error
+        document = self._document
+        error = self._viewer.error
         if isinstance(error, MissingRelease):  # The state is intact, so the screen stays.
             document.redraw()
         elif error and document.screen != "error":
@@ -162,7 +167,9 @@ class Viewing:
         return h.section(line, class_="bar", aria_label="Status")
 
     def _describe(self) -> str:
-        status, noun, is_shown = self._status, self._noun, self._document.screen == "running"
+        status = self._status
+        noun = self._noun
+        is_shown = self._document.screen == "running"
         if status.is_replaced:
             return f"This {noun} has a new link, and this one shows no more changes. Ask for it."
         if isinstance(self._viewer.error, MissingRelease):
@@ -170,7 +177,8 @@ class Viewing:
         if status.is_live:
             return "Changes appear as they are made."
         if status.has_no_copy:
-            return "It may be out of date. " * is_shown + (
+            warning = "It may be out of date. " if is_shown else ""
+            return warning + (
                 f"A view-only link works only while the server stores the {noun}, and it does not. "
                 "Ask the sender to open it again."
             )

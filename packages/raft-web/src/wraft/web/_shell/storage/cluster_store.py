@@ -161,7 +161,8 @@ class ClusterStore:
         :param on_lost: called if the browser deletes the data. Then nothing more is written, and
             the member must stop
         """
-        browser, names = self.browser, (self.app, self.name, member)
+        browser = self.browser
+        names = (self.app, self.name, member)
         if self.durability is Durability.DISK:
             return IndexedDbStorage(browser, indexeddb.journal_name(*names), on_lost=on_lost)
         return LocalStorage(self.area, browser, *names, on_lost=on_lost)
@@ -178,10 +179,12 @@ class ClusterStore:
             try:
                 node = await stack.enter_async_context(new_node(storage=self.open(member)))
             except Superseded:  # A clone starts only after a forced recovery, so force a copy.
-                stack.push_async_callback((stored := self.open(member)).close)
+                stored = self.open(member)
+                stack.push_async_callback(stored.close)
                 journal = await stored.load()
                 copy = MemoryStorage(may_tear=journal.may_tear)
-                copy.records, copy.stored_checkpoint = list(journal.records), journal.checkpoint
+                copy.records = list(journal.records)
+                copy.stored_checkpoint = journal.checkpoint
                 with suppress(OperationRefused):  # It was not a member. The copy may raise too.
                     await force_new_cluster(copy, member, others_are_lost=True)
                 node = await stack.enter_async_context(new_node(storage=copy))
@@ -328,7 +331,8 @@ class ClusterStore:
 
     def newest_key(self) -> str:
         """Return the key at the end of all moves from here."""
-        store, seen = self, set()
+        store = self
+        seen = set()
         while store.key not in seen and (key := store.moved_to):
             seen.add(store.key)
             store = self.with_key(key)
@@ -382,7 +386,8 @@ class PendingChangeStore:
 
     def items(self) -> Iterable[tuple[int, bytes]]:
         """Return all changes by number. Those of the tab move to local storage if they fit."""
-        found, of_tab = self._read(self._area), self._read(self._tab_area)
+        found = self._read(self._area)
+        of_tab = self._read(self._tab_area)
         # Another tab may have given their numbers to its own changes meanwhile.
         shift = max(*found, *of_tab) + 1 if found.keys() & of_tab.keys() else 0
         for number, record in of_tab.items():
@@ -531,10 +536,12 @@ def delete_pending_changes(area: Area, app: str, name: str) -> None:
 
 def bookmarks_of(area: Area, app: str) -> dict[str, Bookmark]:
     """Return the bookmarks by cluster name, skipping any that are invalid for their cluster."""
-    prefix, found = _BOOKMARK.format(app=app, name=""), {}
+    prefix = _BOOKMARK.format(app=app, name="")
+    found = {}
     for key in keys_under(area, prefix):
         with suppress(msgspec.MsgspecError, ValueError):
             bookmark = JsonDecoder(Bookmark).decode(area.getItem(key))
-            if key == prefix + (name := cluster_name(bookmark.key)):
+            name = cluster_name(bookmark.key)
+            if key == prefix + name:
                 found[name] = bookmark
     return found

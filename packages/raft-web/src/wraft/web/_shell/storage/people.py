@@ -29,12 +29,14 @@ def people_in(metadata: Mapping[str, bytes]) -> dict[str, Listing]:
 
     Any member can set metadata, so the result is limited to what a new cluster can start with.
     """
-    people, space = {}, MAX_METADATA_BYTES - _RESERVED_BYTES
+    people = {}
+    space = MAX_METADATA_BYTES - _RESERVED_BYTES
     for key, value in metadata.items():
         if key.startswith(PERSON) and len(key) <= MAX_NAME:
             with suppress(msgspec.DecodeError):
                 listing = _decode_listing(value)
                 size = len(msgspec.msgpack.encode((key, msgspec.json.encode(listing))))
                 if size <= space:
-                    people[key], space = listing, space - size
+                    people[key] = listing
+                    space = space - size
     return people

@@ -39,12 +39,13 @@ class CopyDialogs:
         """Offer to add what is missing to this room, and call `on_add` if the user agrees."""
         self._on_add = on_add
         missing = self._copies.missing
-        self._add = missing and partial(self._ask_to_add, room=room, missing=missing)
+        self._add = partial(self._ask_to_add, room=room, missing=missing) if missing else None
         self.draw()
 
     def save_file(self, read: Callable[[], Contents], *, may_be_wrong: bool) -> None:
         """Download a state. Warn first if it may be wrong, as people rely on it as their backup."""
-        document, store = self._document, self._copies.store
+        document = self._document
+        store = self._copies.store
 
         def save() -> None:
             try:
@@ -71,15 +72,15 @@ class CopyDialogs:
     def _banner(self) -> h.Child:
         if not (versions := self._copies.set_aside()):
             return None
-        first, noun = versions[0], self._document.settings.noun
+        first = versions[0]
+        noun = self._document.settings.noun
         actions: Actions = {
             "save-old-version": lambda: self._document.download(first.text),
             "delete-old-version": partial(self._ask_to_delete, first),
         }
         if self._add:
             actions["add-old-version"] = partial(self._add, first.text)
-        reason = first.reason if first.item else "unstored"
-        banner = set_aside_banner(reason, noun, more=len(versions) - 1, can_add=bool(self._add))
+        banner = set_aside_banner(first, noun, more=len(versions) - 1, can_add=bool(self._add))
         return banners_view("Old version", [banner], actions)
 
     def open_dialog(self) -> None:
@@ -115,7 +116,8 @@ class CopyDialogs:
             self.draw()  # first, because closing moves the focus
             action(self._copies.daily.read(item))
 
-        add, restore = self._add, partial(self._ask_to_restore, saved_at(item))
+        add = self._add
+        restore = partial(self._ask_to_restore, saved_at(item))
         actions = h.span(
             add and button("Add what is missing…", "add-version", partial(choose, add)),
             button("Restore…", "restore-version", partial(choose, restore)),
@@ -124,7 +126,8 @@ class CopyDialogs:
         return h.li(h.b(self._document.time_text(saved_at(item))), actions, key=item)
 
     def _ask_to_restore(self, seconds: int, file: str) -> None:
-        document, noun = self._document, self._document.settings.noun
+        document = self._document
+        noun = self._document.settings.noun
         lines = (
             f"The version of {document.time_text(seconds)} gets its own link.",
             f"The current {noun} stays as it is, under “Your {noun}s”.",
@@ -160,7 +163,8 @@ class CopyDialogs:
                     with suppress(RaftError):  # The room has shown it.
                         room.propose(command)
 
-        items, dialog = list(missing(room.optimistic_state, old)), self._document.dialog
+        items = list(missing(room.optimistic_state, old))
+        dialog = self._document.dialog
         if names := [f"“{text}”" for text, command in items if command is not None]:
             more = f" and {len(names) - MAX_LISTED} more" if len(names) > MAX_LISTED else ""
             lines = [

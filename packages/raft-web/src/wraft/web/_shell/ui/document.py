@@ -49,7 +49,8 @@ class Document:
     """
 
     def __init__(self, settings: Settings, window: Any, screens: Any = None) -> None:
-        location, navigator = window.location, window.navigator
+        location = window.location
+        navigator = window.navigator
         self.settings = settings
         self.window = window
         self.address = PageAddress(
@@ -272,7 +273,8 @@ class Document:
 
     def _on_done(self, task: asyncio.Task[None]) -> None:
         self._tasks.discard(task)
-        if not task.cancelled() and isinstance(error := task.exception(), Exception):
+        error = None if task.cancelled() else task.exception()
+        if isinstance(error, Exception):
             self._fail(error)
 
     def _fail(self, error: Exception) -> None:

@@ -176,7 +176,7 @@ def obsolete_change(command: object, *, is_unknown: bool) -> str:
     name = command.get("type") if isinstance(command, dict) else None
     change = f"The change “{name}”".replace("_", " ") if name else "A change"
     message = f"{change} {verb} saved, because this page has been updated since."
-    entered = [*dict.fromkeys(_entered_values(command))]
+    entered = list(dict.fromkeys(_entered_values(command)))
     if not entered:
         return message
     more = " and more" if len(entered) > _MAX_QUOTED_VALUES else ""

@@ -93,7 +93,8 @@ class Invitation:
 
     def open(self) -> None:
         # The question stays if a window joins meanwhile, so that its other links do not move.
-        self.is_open, self._asks = True, self._rotation.is_kind_undecided
+        self.is_open = True
+        self._asks = self._rotation.is_kind_undecided
         if self._keeping is not None:
             self._keeping.on_invite()
         asyncio.get_running_loop().call_later(_CODE_DELAY, self._make_code)
@@ -124,8 +125,10 @@ class Invitation:
         )
 
     def _content(self, facts: Facts) -> h.Child:
-        status, error = facts.status, facts.connection_error
-        keeping, title = self._keeping, self._document.data_title
+        status = facts.status
+        error = facts.connection_error
+        keeping = self._keeping
+        title = self._document.data_title
         if len(title) > _MAX_TITLE:
             title = f"{title[: _MAX_TITLE - 1].rstrip()}…"
         heading = f"Invite to “{title}”" if title else f"Invite to this {self._noun}"
@@ -212,7 +215,8 @@ class Invitation:
         return allows, not (status.keepers or process_text(status, noun)) and together
 
     def _link(self, error: str, *, is_shown: bool) -> h.Child:
-        url, can_share = self._urls[self._access], hasattr(self._document.window.navigator, "share")
+        url = self._urls[self._access]
+        can_share = hasattr(self._document.window.navigator, "share")
         is_local = _LOCAL.match(urlsplit(url).netloc) is not None
         return (
             h.div(
@@ -227,7 +231,9 @@ class Invitation:
 
     def _process(self, status: Status) -> h.Child:
         """Say how a process keeps the data, unless keepers do."""
-        noun, settings, quiet = self._noun, self._document.settings, partial(h.p, class_="quiet")
+        noun = self._noun
+        settings = self._document.settings
+        quiet = partial(h.p, class_="quiet")
         introducers = introducer_urls(settings.introducer, self._document.address)
         relays = introducer_urls(settings.keepers, self._document.address)
         command = keep_command(settings, self._key, introducers, relays)
@@ -397,7 +403,7 @@ def process_text(status: Status, noun: str) -> str:
 
     A process that does not vote yet could not continue when the windows are closed.
     """
-    members = {*status.voters, *status.learners} & {*status.connected}
+    members = {*status.voters, *status.learners} & set(status.connected)
     found = [
         one
         for one in members
@@ -405,7 +411,7 @@ def process_text(status: Status, noun: str) -> str:
     ]
     if not found:
         return ""
-    if not {*found}.intersection(status.voters):
+    if not set(found).intersection(status.voters):
         return f"A computer that stays on is here. Wait a moment until it keeps this {noun}."
     if len(found) == 1:
         return f"A computer that stays on is here and keeps this {noun}."

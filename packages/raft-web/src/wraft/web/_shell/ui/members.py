@@ -32,7 +32,8 @@ def member_list(
         more = {"title": f"Remove {member}", "aria_disabled": busy}
         return button(label, "remove", partial(ask, member), "plain", **more)
 
-    removable, rows = removable_members(status), []
+    removable = removable_members(status)
+    rows = []
     for member in dict.fromkeys((*members_of(status), status.node_id, *status.connected)):
         name = with_names(member)
         title = title_of(status, member) if name == member else name

@@ -122,7 +122,8 @@ class Menu:
 
         :param would_fork: see `MajorityWatch.update`
         """
-        now, offered = time.monotonic(), self.majority.offers
+        now = time.monotonic()
+        offered = self.majority.offers
         self.majority.update(status, now, would_fork=would_fork)
         if not self.majority.offers:
             self._offer_requests = 0
@@ -166,7 +167,8 @@ class Menu:
         :param entries: the menu's links and buttons
         :param facts: see `status_rows`
         """
-        document, estimate = self._document, self._document.storage_manager.estimate
+        document = self._document
+        estimate = self._document.storage_manager.estimate
         keep = button("Ask the browser to keep the data", "keep", document.request_persistence)
         members = member_list(status, self._with_names, self._in_flight, self._ask_to_remove)
         promise = "promise", "May be cleared", _PERSISTED[estimate.persisted]
@@ -190,7 +192,8 @@ class Menu:
         )
 
     def _offer(self, status: Status) -> h.Element:
-        is_stuck, is_requested = status.state.stuck_entry > 0, self._offer_requests > 0
+        is_stuck = status.state.stuck_entry > 0
+        is_requested = self._offer_requests > 0
         title = "If a change blocks all others" if is_stuck else "If the others never return"
         force = button(
             "Continue with this device's copy", "force-new-cluster", self._ask_to_force, ""

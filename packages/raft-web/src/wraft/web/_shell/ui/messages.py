@@ -48,7 +48,8 @@ def more_view(*lines: str) -> h.Child:
 
 def dialog(name: str, content: h.Child, on_close: Callable[[], None]) -> h.Element:
     """Return a modal dialog, open while it has content. Its heading has the id `raft-<name>`."""
-    label, is_open = f"raft-{name}", bool(content)
+    label = f"raft-{name}"
+    is_open = bool(content)
     return h.dialog(content, modal=is_open, on_close=on_close, class_=name, aria_labelledby=label)
 
 
@@ -169,7 +170,10 @@ class ConfirmDialog:
         if self._open is not None:
             (_, on_confirm, on_cancel), self._open = self._open, None
             self._draw()  # first, because closing gives the focus back
-            (on_confirm if confirmed else on_cancel)()
+            if confirmed:
+                on_confirm()
+            else:
+                on_cancel()
 
     def view(self) -> h.Element:
         cancel = partial(self._answer, confirmed=False)

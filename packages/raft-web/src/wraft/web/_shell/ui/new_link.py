@@ -33,7 +33,8 @@ class NewLinkDialog:
     def open(self, kind: Kind | None = None) -> None:
         """Ask whether to make a new link, by default of the same kind."""
         rotation = self._rotation
-        self._is_open, rotation.error = True, None
+        self._is_open = True
+        rotation.error = None
         self._kind = rotation.kind if rotation.is_busy else kind or self._current
 
     def change_kind(self, kind: Kind) -> None:
@@ -45,10 +46,12 @@ class NewLinkDialog:
             self.open(kind)
 
     def _close(self) -> None:
-        self._is_open, self._rotation.error = False, None
+        self._is_open = False
+        self._rotation.error = None
 
     def view(self) -> h.Element:
-        rotation, is_alone = self._rotation, self._rotation.needs_recovery
+        rotation = self._rotation
+        is_alone = self._rotation.needs_recovery
         if rotation.initiator is not None or not (self._is_open or rotation.error):
             return dialog("new-link", None, lambda: None)
         kind = self._kind if self._is_open else rotation.kind
@@ -82,4 +85,6 @@ class NewLinkDialog:
             return f"Nothing was changed, because {why}. Try again later."
         if isinstance(error, OperationRefused | StorageFull):
             return f"Nothing was changed: {error_text(error)}."
-        return "No answer came in time. If it worked, this page opens the new link." * bool(error)
+        if not error:
+            return ""
+        return "No answer came in time. If it worked, this page opens the new link."

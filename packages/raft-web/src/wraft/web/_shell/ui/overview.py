@@ -112,7 +112,8 @@ class Overview:
         )
 
     def _row(self, cluster: StoredCluster) -> h.Element:
-        title, bookmark = self._title(cluster), cluster.bookmark
+        title = self._title(cluster)
+        bookmark = cluster.bookmark
         ask = partial(self._ask_to_clear, cluster.name)
         delete = button("✕", "delete", ask, "", aria_label=f"Delete {title}")
         if cluster.view_link is not None:
@@ -164,8 +165,10 @@ class Overview:
         )
 
     def _kind_row(self, kind: Kind) -> h.Element:
-        settings, name = self._document.settings, KIND_NAMES[kind]
-        label, start = f"New {settings.noun}", partial(self._start, kind)
+        settings = self._document.settings
+        name = KIND_NAMES[kind]
+        label = f"New {settings.noun}"
+        start = partial(self._start, kind)
         testid, style = ("start", "primary") if kind is settings.kind else ("start-other-kind", "")
         return h.li(
             h.span(h.b(name), h.small(_KINDS[kind])),
@@ -241,7 +244,8 @@ class Overview:
             key = parse_invitation(link)
         except InvalidInvitationError:
             self._invalid_links.append(link)
-            messages, noun = self._document.messages, self._document.settings.noun
+            messages = self._document.messages
+            noun = self._document.settings.noun
             messages.clear()  # messages about earlier attempts
             messages.show(f"This is not the link of a {noun}. Copy the whole link and try again.")
         else:
@@ -270,7 +274,8 @@ class Overview:
         self._document.dialog.ask(question, lambda: self._document.spawn(self._clear(name)))
 
     async def _clear(self, name: str | None) -> None:
-        app, messages = self._document.settings.name, self._document.messages
+        app = self._document.settings.name
+        messages = self._document.messages
         for stored in await self._clusters(name):
             try:
                 lock = await lock_member(app, stored.name, stored.name)

@@ -33,7 +33,8 @@ class PeopleBar:
     def __init__(self, document: Document, presence: Presence) -> None:
         self._document = document
         self._presence = presence
-        self._identity, self._people = presence.identity, presence.people
+        self._identity = presence.identity
+        self._people = presence.people
         self._edited: Profile | None = None
         """What the dialog began with, while it is open."""
         self._closed = asyncio.Event()
@@ -49,7 +50,8 @@ class PeopleBar:
 
     def view(self) -> h.Element:
         """Return who is here now."""
-        profile, others = self._people.profile, self._people.others
+        profile = self._people.profile
+        others = self._people.others
         # One that is left over needs no more space than "+1".
         count = len(others) if len(others) <= MAX_SHOWN + 1 else MAX_SHOWN
         items = [_item(initials(one.name), one.name, _colour(one.colour)) for one in others[:count]]
@@ -122,8 +124,10 @@ class PeopleBar:
         )
 
     def _question(self, profile: Profile) -> h.Element:
-        name, noun = profile.name, self._document.settings.noun
-        confirm, is_early = partial(self._continue_as, profile), self._confirm_timer is not None
+        name = profile.name
+        noun = self._document.settings.noun
+        confirm = partial(self._continue_as, profile)
+        is_early = self._confirm_timer is not None
         return h.div(
             h.h2(f"Are you the {name} who was here before?", id="raft-profile"),
             h.p(f"What you do in this {noun} will count as theirs. If not, choose another name."),
@@ -185,7 +189,8 @@ class PeopleBar:
             self._identity.arrive()
 
     def _save(self, name: str, colour: int | None = None) -> None:
-        name, own = clean_name(name), self._people.profile
+        name = clean_name(name)
+        own = self._people.profile
         keeps_name = own.chosen and own.name.casefold() == name.casefold()
         if not keeps_name and (known := self._identity.directory.find(name)):
             self._pick(known)

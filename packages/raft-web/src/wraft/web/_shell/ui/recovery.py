@@ -47,7 +47,8 @@ def describe_offer(status: Status, with_names: Callable[[str], str]) -> h.Child:
         why = f"This page cannot carry out change number {entry}, so all others wait."
         wait = "Reload the page first: a newer version may be able to. Otherwise drop the change."
     else:
-        why, wait = _why(status), _wait(status)
+        why = _why(status)
+        wait = _wait(status)
     logs = {one: _facts(status, one) for one in _everyone(status)}
     rows = [
         h.li(
@@ -81,7 +82,7 @@ def new_cluster_question(status: Status) -> Question:
         return _skip_question(status)
     if status.keepers:
         return _RESTORE
-    others = {*members_of(status)} - {status.node_id}
+    others = set(members_of(status)) - {status.node_id}
     lines = (
         "Changes that this device never received will be missing.",
         "Do this on one device only, and only if the others will never return.",
@@ -116,7 +117,7 @@ def _skip_question(status: Status) -> Question:
 
 
 def _why(status: Status) -> str:
-    if recovering := {*status.voters} & {*status.recovery.recovering_members}:
+    if recovering := set(status.voters) & set(status.recovery.recovering_members):
         return (
             f"{_names(recovering)} may lack the newest changes, because a browser ended without "
             "notice or an older copy was used. Too few others are here to make up for it."
@@ -126,7 +127,7 @@ def _why(status: Status) -> str:
     voters = len(status.voters)
     if voters == 1:
         return "One device decides about changes, and it is not here. Changes wait for it."
-    present = len({*status.voters} & {status.node_id, *status.connected})
+    present = len(set(status.voters) & {status.node_id, *status.connected})
     here = "1 is" if present == 1 else f"{present} are"
     return (
         f"{voters} devices decide about changes, and {here} here. Changes wait until there are "
@@ -143,7 +144,7 @@ def _wait(status: Status) -> str:
     return (
         f"Missing: {_names(missing)}. Open the link there again, in the same browsers. Then "
         "everything resumes automatically, and nothing is lost."
-        + (_CLEARED if {*status.connected} - {*members_of(status)} else "")
+        + (_CLEARED if set(status.connected) - set(members_of(status)) else "")
         + " If they have made a new link, ask for it."
     )
 
@@ -179,11 +180,14 @@ def _losses(status: Status) -> list[str]:
 def _facts(status: Status, node_id: str) -> str:
     if node_id == status.node_id:
         last, term = status.log.last_index, status.log.last_term
-        commit, recovering = status.commit_index, status.recovering
+        commit = status.commit_index
+        recovering = status.recovering
     elif node_id not in status.connected:
         return "not here"
     elif (log := status.recovery.log_summaries.get(node_id)) is not None:
-        last, term, commit = log.last_log_index, log.last_log_term, log.commit_index
+        last = log.last_log_index
+        term = log.last_log_term
+        commit = log.commit_index
         recovering = log.recovering
     else:
         return "has not answered yet"

@@ -28,15 +28,20 @@ CONNECTING: Final = Saving(Level.FRAGILE, "Connecting…")
 CHANGING_KIND: Final = Saving(Level.FRAGILE, "Changing where it is saved…", "Keep this page open.")
 
 
+class _Saved(Saving):
+    """A message that says that the changes are saved. All others are warnings."""
+
+    __slots__ = ()
+
+
 class _Reach:
     """Whom this device reaches."""
 
     def __init__(self, status: Status) -> None:
-        here = {status.node_id, *status.connected} - {*status.peers.other_clusters}
-        electorates = [
-            {*status.voters},
-            *([{*status.configuration.outgoing}] if status.configuration.outgoing else []),
-        ]
+        here = {status.node_id, *status.connected} - set(status.peers.other_clusters)
+        electorates = [set(status.voters)]
+        if status.configuration.outgoing:
+            electorates.append(set(status.configuration.outgoing))
         voters = {*status.voters, *status.configuration.outgoing}
         priorities = status.peers.voter_priorities
         servers = {one for one in voters if is_keeper(one) or priorities.get(one, 0) >= PROCESS}
@@ -80,7 +85,7 @@ def describe_saving(
 
 def is_warning(saving: Saving) -> bool:
     """Whether the user must see this even in an app without the bar."""
-    return not saving.message.startswith("Saved")
+    return not isinstance(saving, _Saved)
 
 
 def _halted(
@@ -117,7 +122,7 @@ def _waiting(status: Status, reach: _Reach) -> Iterator[Saving]:
     if status.leader is None:
         if status.recovery.recovering_members:
             yield Saving(Level.HALTED, "Changes may be missing.", "Open the other devices.")
-        if status.voters and {*status.voters} <= {*status.state.outdated_members}:
+        if status.voters and set(status.voters) <= set(status.state.outdated_members):
             yield Saving(Level.HALTED, _WAIT, "The others need an update.")
         yield CONNECTING
 
@@ -136,28 +141,28 @@ def _impaired(status: Status, reach: _Reach, *, is_slow: bool) -> Iterator[Savin
     if any(map(is_keeper, status.configuration.outgoing + status.voters)) and not is_handed_over:
         yield Saving(Level.FRAGILE, "Saving on the server…", "Keep this page open.")
     if reach.lacks_servers:
-        yield Saving(Level.FRAGILE, "Saved via another device.", "The server is not connected.")
+        yield _Saved(Level.FRAGILE, "Saved via another device.", "The server is not connected.")
     if reach.missing > 0:  # It reaches the majority only through its leader.
-        yield Saving(Level.FRAGILE, "Saved via another device.")
+        yield _Saved(Level.FRAGILE, "Saved via another device.")
     if reach.voters < reach.majority:
         yield Saving(Level.FRAGILE, "Saving is slow.", "A device is behind.")
 
 
 def _saved(status: Status, reach: _Reach) -> Iterator[Saving]:
     if reach.on_servers:
-        yield Saving(Level.SAFE, "Saved on a server.", _MAY_CLOSE)
+        yield _Saved(Level.SAFE, "Saved on a server.", _MAY_CLOSE)
     saved = f"Saved. {reach.devices} devices connected."
     if (spare := status.fault_tolerance) > 0:
         count = _WORDS[spare] if spare < len(_WORDS) else spare
-        yield Saving(Level.SAFE, saved, f"Any {count} can be closed.")
+        yield _Saved(Level.SAFE, saved, f"Any {count} can be closed.")
     if reach.voters > 1:
         needed = "both" if reach.devices == 2 else f"{reach.voters} of them"
-        yield Saving(Level.FRAGILE, saved, f"Changes need {needed}.")
+        yield _Saved(Level.FRAGILE, saved, f"Changes need {needed}.")
     # There is a single voter.
     if reach.is_alone:
-        yield Saving(Level.FRAGILE, "Saved on this device.", "To share it, keep it open.")
+        yield _Saved(Level.FRAGILE, "Saved on this device.", "To share it, keep it open.")
     if reach.devices == 1:
-        yield Saving(Level.FRAGILE, "Saved on this device.")
+        yield _Saved(Level.FRAGILE, "Saved on this device.")
     if status.node_id in status.voters:
-        yield Saving(Level.FRAGILE, saved, "Changes need this device.")
-    yield Saving(Level.FRAGILE, saved, "Changes need the other one." if reach.devices == 2 else "")
+        yield _Saved(Level.FRAGILE, saved, "Changes need this device.")
+    yield _Saved(Level.FRAGILE, saved, "Changes need the other one." if reach.devices == 2 else "")

@@ -12,6 +12,7 @@ from wraft.core import RaftError, Role, Status, is_keeper
 from wraft.core.errors import Diverged, Removed, Superseded
 from wraft.core.unstable import Level
 from wraft.storage.localstorage import QUOTA as LOCAL_QUOTA
+from wraft.web._shell.model.copies import Reason, Version
 from wraft.web._shell.model.link_rotation import Replacement
 from wraft.web._shell.storage.storage_manager import StorageEstimate
 from wraft.web._shell.ui.connection import UNREACHABLE
@@ -154,15 +155,15 @@ _ONLY_BORROWED: Final = "Nobody who has this {noun} is here, and this device has
 _TELL_AUTHOR: Final = "Please tell whoever made the app."
 _UNSTORABLE: Final = f"A bug in the app has put an invalid value into this {{noun}}. {_TELL_AUTHOR}"
 _UNDONE: Final = f"A bug in the app showed a change that was never saved. {_TELL_AUTHOR}"
-_SET_ASIDE: Final[dict[str, str]] = {
+_SET_ASIDE: Final[dict[Reason, str]] = {
     "replaced": "This device kept its earlier version, which may have changes that are missing.",
     "forked": "This {noun} also continues under another link, with changes that are missing here.",
     "corrupt": "This device had another version of this {noun} than the others.",
     "cloned": "A copy of this device was used elsewhere. This one kept its earlier version.",
     "unreadable": "This device still has the last version of this {noun} that it could read.",
     "outdated": "Until this page is updated, it keeps the last version that it could read.",
-    "unstored": "This browser has no space to keep this version aside.",
 }
+_NOT_SET_ASIDE: Final = "This browser has no space to keep this version aside."
 
 # No button opens it: somebody who was locked out can also make a link that claims to be newer.
 _NEWER_LINK: Final = "You have already opened a newer link: see “Your {noun}s”."
@@ -176,7 +177,8 @@ _UPDATE_ADVICE: Final[dict[Update, str]] = {
 
 def _obstacles(facts: Facts, saving: Saving) -> Iterator[Banner]:
     """Yield the problems that somebody must solve."""
-    status, noun = facts.status, facts.noun
+    status = facts.status
+    noun = facts.noun
     if (text := _replaced_notice(facts)) and facts.has_app and not facts.is_changing_kind:
         buttons = {} if facts.replacement == "closed" else {"open-new-link": "Open the new link"}
         more = _without_new_link(facts)
@@ -206,7 +208,8 @@ def _obstacles(facts: Facts, saving: Saving) -> Iterator[Banner]:
 
 def _left_out(facts: Facts, saving: Saving) -> Iterator[Banner]:
     """Yield the offer to rejoin, if the others continue without this device."""
-    status, noun = facts.status, facts.noun
+    status = facts.status
+    noun = facts.noun
     if status.recovery.removed_by_recovery or status.stopped_by(Diverged):
         text = _RESTORED.format(noun=noun) if status.recovery.removed_by_recovery else _DIVERGED
         yield Banner("restored", f"{text} {_KEEPS_OWN}", {"rejoin": "Continue"}, error=saving.text)
@@ -247,7 +250,7 @@ def _delays(facts: Facts) -> Iterator[Banner]:
     elif facts.should_recover:
         yield Banner("lost", "", {"new-cluster-options": "Are the others not coming back?"}, "calm")
     if who := _who(
-        status, {*status.recovery.recovering_members} & {status.node_id, *status.connected}
+        status, set(status.recovery.recovering_members) & {status.node_id, *status.connected}
     ):
         text = f"{who} may have missed the newest changes, and is getting them from the others now."
         yield Banner("catching-up", text, kind="calm")
@@ -317,9 +320,9 @@ def _owner_notices(facts: Facts) -> Iterator[Banner]:
         yield Banner("owner-notice", text, {"keep-owner-link": "Show it…", **dismiss}, "calm")
 
 
-def set_aside_banner(reason: str, noun: str, *, more: int, can_add: bool) -> Banner:
+def set_aside_banner(version: Version, noun: str, *, more: int, can_add: bool) -> Banner:
     """Offer a version that was set aside. Unlike the others, this banner needs no member."""
-    text = _SET_ASIDE[reason.removesuffix("-journal")].format(noun=noun)
+    text = _SET_ASIDE[version.reason].format(noun=noun) if version.item else _NOT_SET_ASIDE
     others = f"It has {more} more: delete this one to see the next." if more else ""
     buttons = {"add-old-version": "Add what is missing…"} if can_add else {}
     buttons |= {"save-old-version": "Save as a file", "delete-old-version": "Delete that version…"}
@@ -331,8 +334,10 @@ def _replaced_notice(facts: Facts) -> str:
     if facts.replacement is None:
         return ""
     if facts.replacement == "moved":
-        pending = " Everybody who has that will see your pending changes." * facts.has_pending
-        return f"This is the old link. The {noun} continues under a new one.{pending}"
+        notice = f"This is the old link. The {noun} continues under a new one."
+        if facts.has_pending:
+            notice += " Everybody who has that will see your pending changes."
+        return notice
     if facts.replacement == "moving" and facts.link_error:
         return "This device cannot use the new link. Nothing is lost."
     if facts.replacement == "moving":
@@ -415,7 +420,9 @@ def storage_warning(estimate: StorageEstimate, *, local_space: int | None) -> st
 
 
 def _opening(facts: Facts) -> Opening:
-    status, noun, is_stuck = facts.status, facts.noun, facts.searched >= STUCK_AFTER
+    status = facts.status
+    noun = facts.noun
+    is_stuck = facts.searched >= STUCK_AFTER
     if notice := _replaced_notice(facts) or _outdated_notice(facts):
         return Opening(notice, may_last=True, has_new_link=facts.replacement == "moved")
     nobody = f"Nobody who has this {noun} is here."
@@ -430,12 +437,13 @@ def _opening(facts: Facts) -> Opening:
         source = "the server" if any(map(is_keeper, status.connected)) else "another device"
         return Opening(f"Getting the {noun} from {source}…", may_last=is_stuck)
     if facts.connection_error and not status.connected:
-        request *= facts.connection_error == UNREACHABLE
+        if facts.connection_error != UNREACHABLE:
+            request = ""
         return Opening(facts.connection_error, may_last=True, request=request, links_to_check=True)
     if facts.introducer != "joined":
         return Opening("Connecting…")
     if "connecting" in facts.peers:
-        return Opening("Connecting to another device…", request=request * is_stuck)
+        return Opening("Connecting to another device…", request=request if is_stuck else "")
     if not is_stuck:
         return Opening(f"Looking for the {noun}…")
     message = nobody
@@ -458,7 +466,7 @@ RECOVERED_ALONE: Final = (
 def recovery_notes(before: Status | None, status: Status) -> Iterator[str]:
     """Yield what to say briefly when the status has changed."""
     were_recovering = before.recovery.recovering_members if before else ()
-    if who := _who(status, {*were_recovering} - {*status.recovery.recovering_members}):
+    if who := _who(status, set(were_recovering) - set(status.recovery.recovering_members)):
         yield f"{who} is up to date again."
     if status.recovery.recovered_alone and not (before and before.recovery.recovered_alone):
         yield RECOVERED_ALONE

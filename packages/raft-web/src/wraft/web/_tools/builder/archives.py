@@ -85,7 +85,8 @@ def pack(pyodide: Pyodide, shell: Program, apps: Sequence[Program]) -> Archives:
     own = [[_wheel_job(pyodide, wheel, folder) for wheel in app.wheels] for app in apps]
     wheels = list(dict.fromkeys([*common, *(job for jobs in own for job in jobs)]))
     _compile(pyodide, [stdlib, *wheels])
-    standard, packages = _contents([stdlib]), _contents(common)
+    standard = _contents([stdlib])
+    packages = _contents(common)
     available = standard | _in_packages(packages)
     programs = [[*_ALWAYS, *shell.imports], *(app.imports for app in apps)]
     shared, *imported = (

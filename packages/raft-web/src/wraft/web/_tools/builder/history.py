@@ -55,14 +55,16 @@ def check_history(app: App, site: Path, say: Say) -> None:
 
 def release_command(app: App) -> str:
     """Return the command that releases this app from the current folder."""
-    folder, here = app.folder.resolve(), Path.cwd()
+    folder = app.folder.resolve()
+    here = Path.cwd()
     path = folder.relative_to(here) if folder.is_relative_to(here) else folder
     return f"wraft release {path}".removesuffix(" .")
 
 
 def restore(app: App, sites: Sequence[Path], discard: Sequence[str], say: Say) -> None:
     """Restore lost releases from git and these sites, then discard those that match a pattern."""
-    source, lost = app.folder / "src", _lost_in_git(app, say)
+    source = app.folder / "src"
+    lost = _lost_in_git(app, say)
     for site in sites:
         if not (site.is_file() or (site / app.name / RECORD).is_file()):
             raise BuildError(f"--from {site}: neither a site of {app.name} nor its {RECORD}")

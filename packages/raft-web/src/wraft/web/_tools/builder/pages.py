@@ -109,7 +109,8 @@ def front_page(apps: Sequence[App], static: str, pictures: Mapping[str, str]) ->
         + "</a></li>"
         for app in apps
     )
-    title, redirect = "Shared apps", ""
+    title = "Shared apps"
+    redirect = ""
     if len(apps) == 1:
         title = apps[0].title
         redirect = (

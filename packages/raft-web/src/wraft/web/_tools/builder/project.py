@@ -212,13 +212,15 @@ def private_in(folder: Path) -> Callable[[Path], bool]:
 
     :raises BuildError: git is needed but not installed, or cannot read the repository
     """
-    source, paths = folder / "src", sources_of(folder)
+    source = folder / "src"
+    paths = sources_of(folder)
     hidden = (one for one in paths if is_hidden(one.relative_to(source).as_posix()))
     private = _ignored_by_git(folder, "src").union(hidden)
     for link in source, *paths:
         if link.is_symlink() and link.is_dir():  # git does not look into it.
             private |= _ignored_by_git(link.resolve().parent, link.resolve().name)
-    targets, top = set(map(os.path.realpath, private)), folder.resolve()
+    targets = set(map(os.path.realpath, private))
+    top = folder.resolve()
 
     def is_private(path: Path) -> bool:
         target = os.path.realpath(path)  # The target of a private link can itself be public.
@@ -247,7 +249,8 @@ def _ignored_by_git(folder: Path, child: str) -> set[Path]:
     def ignored(top: Path, within: str, *options: str) -> Iterator[Path]:
         listing = ["ls-files", "-z", "--others", "--ignored", "--exclude-standard", within]
         for name in filter(None, git("-C", top.absolute(), *options, *listing).stdout.split(b"\0")):
-            yield (path := top / os.fsdecode(name))
+            path = top / os.fsdecode(name)
+            yield path
             # git names only the top of a linked folder or of another repository.
             for parent, _, files in os.walk(path, followlinks=True):
                 yield from (Path(parent, file) for file in files)

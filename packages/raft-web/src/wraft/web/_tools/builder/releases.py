@@ -32,9 +32,11 @@ def make_release(app: App, say: Say, mode: Mode = "release") -> None:
     :raises BuildError: the State cannot be pinned, or could lose data. Nothing was written
     """
     state = _find_state(app)
-    kind, source = type(state), app.folder / "src"
+    kind = type(state)
+    source = app.folder / "src"
     package = _package_of(kind, source)
-    releases, reference = releases_of(kind), f"{kind.__module__}:{kind.__qualname__}"
+    releases = releases_of(kind)
+    reference = f"{kind.__module__}:{kind.__qualname__}"
     if not package.is_dir():
         if not releases.all:
             say(

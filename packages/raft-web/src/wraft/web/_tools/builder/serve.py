@@ -136,7 +136,8 @@ def _open(
             and _is_inside(file.parent, copy)
             and (is_versioned or copy.stat().st_mtime >= file.stat().st_mtime)  # else it was edited
         ):
-            file, headers["Content-Encoding"] = copy, encoding
+            file = copy
+            headers["Content-Encoding"] = encoding
             break
     status = file.stat()
     headers["ETag"] = f'"{status.st_mtime_ns:x}-{status.st_size:x}"'
@@ -176,7 +177,7 @@ def free_port() -> int:
 
 @click.command(
     cls=Command,
-    params=[*cli.introducer.params],
+    params=list(cli.introducer.params),
     context_settings={"default_map": {"port": free_port}},
 )
 @click.argument("folder", metavar="SITE", type=Path)

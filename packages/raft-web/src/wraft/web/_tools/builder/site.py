@@ -136,9 +136,10 @@ def build(options: Options, say: Say) -> int:
         house = Wheelhouse(pyodide, projects, _given_wheels(options.wheels))
         wheels = house.collect({app.folder / LOCK: [app.distribution, "wraft-web"] for app in apps})
         say(f"Pyodide {pyodide.version} (Python {pyodide.python}), {len(wheels)} wheels")
-        for app in apps if options.is_release else ():
-            house.check_releases(app.distribution, app.folder / "src", wheels)
-            out.write(f"{app.name}/{RECORD}", record_of(app))
+        if options.is_release:
+            for app in apps:
+                house.check_releases(app.distribution, app.folder / "src", wheels)
+                out.write(f"{app.name}/{RECORD}", record_of(app))
         shell = Program(house.select(["wraft-web"], wheels), _SHELL_IMPORTS)
         programs = [app_program(house, app.distribution, wheels, shell.wheels) for app in apps]
         configs = write_python(

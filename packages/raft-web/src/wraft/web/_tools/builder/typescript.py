@@ -62,12 +62,14 @@ class _Writer:
         self._names: dict[object, str] = {}
 
     def method(self, method: Method[..., Any], result_format: str) -> str:
-        kinds, parameters = method.parameter_types, signature(method.function).parameters
+        kinds = method.parameter_types
+        parameters = signature(method.function).parameters
         optional = {one for one in kinds if parameters[one].default is not Parameter.empty}
-        fields = (f"{one}{'?' * (one in optional)}: {self.of(kinds[one])}" for one in kinds)
-        arguments = f"args{'?' * (optional == kinds.keys())}: {{ {'; '.join(fields)} }}"
+        fields = (f"{one}{'?' if one in optional else ''}: {self.of(kinds[one])}" for one in kinds)
+        name = "args?" if optional == kinds.keys() else "args"
+        arguments = f"{name}: {{ {'; '.join(fields)} }}" if kinds else ""
         result = result_format.format(self.of(method.result_type))
-        line = f"  {json.dumps(method.name)}({arguments * bool(kinds)}): {result};"
+        line = f"  {json.dumps(method.name)}({arguments}): {result};"
         summary = (getdoc(method.function) or "").partition("\n")[0]
         return f"  /** {summary.replace('*/', '* /')} */\n{line}" if summary else line
 
@@ -120,7 +122,9 @@ class _Writer:
         for field in kind.fields:
             has_default = field.default is not msgspec.NODEFAULT or callable(field.default_factory)
             is_optional = not field.required and (omits or not has_default)  # or is UNSET
-            fields.append((field.encode_name, "?" * is_optional, self.describe(field.type)))
+            fields.append(
+                (field.encode_name, "?" if is_optional else "", self.describe(field.type))
+            )
         lines = [f"  readonly {json.dumps(key)}{mark}: {value};" for key, mark, value in fields]
         text = "\n".join([f"export interface {name} {{", *lines, "}"])
         if is_array(kind):

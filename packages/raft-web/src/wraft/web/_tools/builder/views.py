@@ -41,7 +41,8 @@ def view_files(app: App) -> dict[str, bytes]:
             f"The view {app.view} does not exist. Build it first, or set view_source so that "
             "`wraft web build` runs `npm run build`"
         )
-    folder, is_private = app.view.parent, private_in(app.folder)
+    folder = app.view.parent
+    is_private = private_in(app.folder)
     paths = {path.relative_to(folder).as_posix(): path for path in sorted(folder.rglob("*"))}
     public = (name for name, path in paths.items() if path.is_file() and not is_hidden(name))
     return {name: paths[name].read_bytes() for name in public if not is_private(paths[name])}

@@ -96,11 +96,13 @@ class Wheelhouse:
         :param source: the app's folder `src`
         :raises BuildError: it does not
         """
-        own, modules = zipfile.Path(self._local_wheel(name)), set(sys.stdlib_module_names)
+        own = zipfile.Path(self._local_wheel(name))
+        modules = set(sys.stdlib_module_names)
         for wheel in self.select([name, "wraft-web"], among):
             modules |= {one.name.partition(".")[0] for one in zipfile.Path(wheel).iterdir()}
         for path in source.glob(f"*/{RELEASES}/**/*.py"):
-            packed, text = own / path.relative_to(source).as_posix(), path.read_text("utf-8")
+            packed = own / path.relative_to(source).as_posix()
+            text = path.read_text("utf-8")
             if not packed.exists() or packed.read_text(encoding="utf-8") != text:
                 if self._local[name].is_dir():  # The cache does not notice a changed .gitignore.
                     shutil.rmtree(self._local_wheel(name).parent)
@@ -159,7 +161,8 @@ class Wheelhouse:
         """Let uv choose versions; return an entry for each package."""
         places = [f"{name} @ {place.resolve().as_uri()}\n" for name, place in self._local.items()]
         with tempfile.TemporaryDirectory() as scratch:
-            constraints, output = Path(scratch, "local.txt"), Path(scratch, "chosen.txt")
+            constraints = Path(scratch, "local.txt")
+            output = Path(scratch, "chosen.txt")
             constraints.write_text("".join(places), encoding="utf-8")
             output.write_text("".join(preferred), encoding="utf-8")  # uv keeps what it can of it
             command = ["compile", "-", f"--constraints={constraints.as_uri()}", *options]

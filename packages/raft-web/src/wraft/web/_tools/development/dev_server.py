@@ -131,8 +131,10 @@ class DevSite:
 
     def _scan(self) -> dict[Path, tuple[int, int]]:
         found = {}
-        view = None if self.view_server else self.app.view
-        for path in (*files_of(self.path), *(view.parent.rglob("*") if view else ())):
+        paths = list(files_of(self.path))
+        if self.app.view and not self.view_server:
+            paths += self.app.view.parent.rglob("*")
+        for path in paths:
             try:
                 status = path.stat()
             except FileNotFoundError:
@@ -203,7 +205,8 @@ class DevSite:
 
     def _write_pages(self, page: str, digest: str) -> None:
         """Write the app's page with a script that reloads it, and the page with three windows."""
-        name, entry = re.escape(self.app.name), json.dumps(self.app.entry)
+        name = re.escape(self.app.name)
+        entry = json.dumps(self.app.entry)
         page = _ARCHIVE.sub("dev/app.bin", page)
         size = len(self.files["/dev/app.bin"])
         page = re.sub(r'(?<="dev/app\.bin": )\[.*?\]', f"[{size}, {size}]", page)

@@ -81,6 +81,7 @@ def _make_page(page_class: Callable[[], Any]) -> Any:
 
     releases_of(type(page.make_state())).make_draft()
     checks = StateChecks(lambda error: _report("nondeterminism", str(error)), on_failed=on_failed)
-    page.options, page.mount = page.options._replace(checks=checks), mount_watched
+    page.options = page.options._replace(checks=checks)
+    page.mount = mount_watched
     check_unchanged()
     return page

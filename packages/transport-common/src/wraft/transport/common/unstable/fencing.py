@@ -216,7 +216,8 @@ class Fence:
         """Tell a connected peer which older incarnations of it were seen, and which one yielded."""
         if earlier := self.seen.earlier(protocol.peer):
             protocol.send_ahead(Earlier(earlier))
-        yielded, newest = self._yielded.get(protocol.peer), self.seen.newest(protocol.peer)
+        yielded = self._yielded.get(protocol.peer)
+        newest = self.seen.newest(protocol.peer)
         if yielded is not None and newest is not None and newest.is_newer_than(yielded):
             del self._yielded[protocol.peer]
             protocol.send_ahead(Yielded(protocol.peer, yielded))

@@ -213,5 +213,6 @@ class Assembler:
             raise FrameError(f"a message that is longer than its {chunk.length} bytes")
         if len(self._parts) < chunk.length:
             return None
-        payload, self._parts = bytes(self._parts), bytearray()
+        payload = bytes(self._parts)
+        self._parts = bytearray()
         return payload

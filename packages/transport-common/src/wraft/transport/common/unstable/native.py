@@ -40,7 +40,8 @@ class _Connection(ClientConnection):
             if self.response is None and self._received > 2 * _SLICE:
                 self.transport.abort()
             elif not start or not self.transport.is_closing():
-                self._received += len(part := data[start : start + _SLICE])
+                part = data[start : start + _SLICE]
+                self._received += len(part)
                 super().data_received(part)
 
     def process_event(self, event: Event) -> None:

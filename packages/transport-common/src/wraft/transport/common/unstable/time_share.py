@@ -54,7 +54,8 @@ class TimeShare:
 
     def __exit__(self, *_: object) -> None:
         """Account for it."""
-        started, now = self._started, time.monotonic()
+        started = self._started
+        now = time.monotonic()
         duration = now - started
         pause = duration if duration > _SHORT else duration / 4
         self._paid_at = min(max(self._paid_at, started) + duration + pause, now + _MAX_PAUSE)

@@ -66,8 +66,10 @@ class Mesh:
         history: IncarnationHistory | None = None,
         ice_servers: Sequence[IceServer] = (),
     ) -> None:
-        self.member, self._wake_at = member, wake_at
-        self._callbacks, self._clock = callbacks, clock
+        self.member = member
+        self._wake_at = wake_at
+        self._callbacks = callbacks
+        self._clock = clock
         self._own_ice_servers = usable_servers(ice_servers)
         self._report_limiter = ReportLimiter()
         self._authenticator = Authenticator(member, cluster_key)
@@ -201,7 +203,8 @@ class Mesh:
     # ------------------------------------------------------------------ reports of the introducers
 
     def _on_frame(self, introducer: IntroducerClient, frame: signalling.ServerFrame) -> None:
-        now, room = self._clock(), self._room
+        now = self._clock()
+        room = self._room
         if isinstance(frame, signalling.Welcome | signalling.NewIceServers):
             self._named_ice_servers[introducer] = usable_servers(frame.ice_servers, MAX_NAMED_URLS)
         match frame:
@@ -278,7 +281,8 @@ class Mesh:
                     self._execute_on_connection(action)
 
     def _connect(self, peer: str, offer: str) -> Peering | None:
-        negotiator, execute = self._negotiator, self._execute
+        negotiator = self._negotiator
+        execute = self._execute
         peering = Peering(
             peer,
             offer,

@@ -183,7 +183,8 @@ class BrokerRoom:
     # --------------------------------------------------------------------------------- the members
 
     def _on_message_of_peer(self, now: float, message: Message) -> list[Action]:
-        member, known = message.member, self._peers.get(message.member)
+        member = message.member
+        known = self._peers.get(message.member)
         if known is None and len(self._peers) >= _MAX_PEERS:
             return []
         is_new = known is None or known.connection != message.connection

@@ -114,7 +114,7 @@ class NativePlatform:
         finally:
             if not opening.done():
                 handshake.abort()
-                opening.add_done_callback(lambda task: task.cancelled() or task.exception())
+                opening.add_done_callback(_ignore_error)
             # aiomqtt leaves the socket open if it was cancelled, or the broker is silent.
             opening.add_done_callback(lambda _: paho._sock_close())
 
@@ -140,7 +140,8 @@ class _Handshake:
                 socket.socket.shutdown(one, socket.SHUT_RDWR)
 
     def _note(self, make: Callable[..., Any], *arguments: object, **options: object) -> object:
-        self._sockets.append(made := make(*arguments, **options))
+        made = make(*arguments, **options)
+        self._sockets.append(made)
         if self._is_aborted:
             self.abort()
         return made
@@ -182,3 +183,9 @@ async def _read(client: aiomqtt.Client, receive: Callable[[Publish | None], None
             receive(Publish(str(message.topic), bytes(message.payload)))
     except aiomqtt.MqttError:
         receive(None)
+
+
+def _ignore_error(future: asyncio.Future[Any]) -> None:
+    """Retrieve the exception of an abandoned future, so that asyncio does not log it."""
+    if not future.cancelled():
+        future.exception()

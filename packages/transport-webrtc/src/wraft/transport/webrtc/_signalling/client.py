@@ -183,7 +183,8 @@ class IntroducerClient:
             if isinstance(frame, Welcome):
                 now = self._joined_at = self._clock()
                 self._next_join = now + len(frame.members) / _WELCOME_RATE
-                self._phase, self.deadline = _Phase.JOINED, now + PING_INTERVAL
+                self._phase = _Phase.JOINED
+                self.deadline = now + PING_INTERVAL
                 self._liveness = Liveness(now, interval=PING_INTERVAL, dead_after=2 * PING_INTERVAL)
                 self._set_state(IntroducerState.JOINED)
             elif isinstance(frame, Joined):
@@ -216,7 +217,8 @@ class IntroducerClient:
 
     def _retry_later(self, refusal: Rejection | None = None) -> None:
         """Close the socket, and plan the next attempt."""
-        now, was_in_room = self._clock(), self._phase is _Phase.JOINED
+        now = self._clock()
+        was_in_room = self._phase is _Phase.JOINED
         # An earlier refusal is still the best explanation of a failure, so its status stays.
         is_refused = refusal is not None or self.status.state is IntroducerState.REFUSED
         if was_in_room and now - self._joined_at >= RESET_BACKOFF_AFTER:
@@ -258,4 +260,5 @@ class IntroducerClient:
     def _close(self) -> None:
         if self._phase is not _Phase.CLOSED:
             self._socket.close()
-        self._phase, self.deadline = _Phase.CLOSED, None
+        self._phase = _Phase.CLOSED
+        self.deadline = None
