@@ -48,7 +48,7 @@ def test_a_page_connects_with_a_token_of_the_site(guarded: Site, open_page: Open
     wait_for(page, "running")
     page.get_by_test_id("invite").click()
     error = page.get_by_test_id("invite-error")
-    expect(error).to_contain_text("refuses this one: This device's token has expired")
+    expect(error).to_contain_text("refuses this device: This device's token has expired")
     add_token(guarded, seconds=300)
     page.reload()
     wait_for(page, "running")

@@ -29,7 +29,9 @@ _SETTINGS: dict[str, dict[str, Any]] = {
     app: tomllib.loads((ROOT / "apps" / app / "pyproject.toml").read_text())["tool"]["wraft"]
     for app in APPS
 }
-importlib.import_module("segno")  # Import all this once, instead of in each plan.
+# Import all this once, instead of in each plan.
+importlib.import_module("anyio._backends._asyncio")
+importlib.import_module("segno")
 for _app in APPS:
     for _version in versions_of(_app):
         _version.make_state()
