@@ -74,7 +74,8 @@ def test_keys_that_would_be_stored_alike_both_survive() -> None:
 
 def test_migrate_command_can_edit_the_fields_of_a_key() -> None:
     data = msgpack.encode(OldHall.price({OldSeat("a"): 5}))
-    assert Converter(Hall, 2).convert(data, 1) == msgpack.encode(Hall.price({Seat("A"): 5}))
+    expected = Hall.price({Seat("A"): 5})
+    assert msgpack.decode(Converter(Hall, 2).convert(data, 1), type=type(expected)) == expected
 
 
 def test_a_key_deep_inside_a_command_does_not_stop_the_member() -> None:

@@ -73,7 +73,9 @@ def is_code(value: object) -> bool:
     """Whether this is a class, a function, or a wrapper of a function, such as a command."""
     if isinstance(value, (type, FunctionType, property, staticmethod, classmethod)):
         return True
-    return callable(value) and getattr_static(value, "__wrapped__", None) is not None
+    if not callable(value) or type(value).__module__ == "builtins":
+        return False
+    return getattr_static(value, "__wrapped__", None) is not None
 
 
 def held_by(value: object) -> list[Any]:
