@@ -212,11 +212,10 @@ class World:
             network.lose(self.now, int(target or 0))
         elif target not in MEMBERS:
             return None
-        elif action.kind in ("cut", "join"):
-            if action.kind == "cut":
-                network.isolated.add(target)
-            else:
-                network.isolated.discard(target)
+        elif action.kind == "cut":
+            network.isolated.add(target)
+        elif action.kind == "join":
+            network.isolated.discard(target)
         elif action.kind == "slow":
             network.slow.add(target)
         else:
