@@ -138,7 +138,7 @@ class GlobalData:
         self._pace.add()
         if id(value) in self._states or id(value) in self._contents:
             return False
-        if isinstance(value, _HOLDERS) or _is_mutable_data(value):
+        if _is_mutable_data(value) or isinstance(value, _HOLDERS):
             return True
         if isinstance(value, type | FunctionType):
             return self._author.wrote(value.__module__)

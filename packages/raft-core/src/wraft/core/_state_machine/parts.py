@@ -21,7 +21,7 @@ from msgspec.structs import force_setattr
 
 from wraft.core.interfaces import SnapshotState
 
-SIMPLE: Final = frozenset({str, int, float, bool, bytes, NoneType})
+SIMPLE: Final[frozenset[type]] = frozenset({str, int, float, bool, bytes, NoneType})
 """The classes without parts that are decoded as themselves, even without an annotation."""
 COLLECTIONS: Final = (dict, list, tuple, set, frozenset)
 

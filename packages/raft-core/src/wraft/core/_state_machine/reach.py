@@ -14,7 +14,7 @@ from inspect import getattr_static
 from types import CodeType, FunctionType, ModuleType
 from typing import Any, NamedTuple, Self
 
-from wraft.core._state_machine.parts import SIMPLE
+from wraft.core._state_machine.parts import COLLECTIONS, SIMPLE
 
 
 class Author(NamedTuple):
@@ -63,7 +63,7 @@ def walk(roots: Iterable[object], enters: Callable[[Any], bool]) -> Iterator[tup
             if not enters(value):
                 continue
             yield value, similar
-            if is_code(value):
+            if type(value) not in COLLECTIONS and is_code(value):
                 todo.appendleft((list(_used_by(value)), 1))
             elif held := held_by(value):
                 todo.append((held, similar * len(held)))

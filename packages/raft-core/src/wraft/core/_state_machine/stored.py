@@ -179,7 +179,7 @@ class StateDecoder:
         self._version = version
         self._type = type_info(kind)
         self._has_floats = inspect.FloatType in map(type, types_in(kind))
-        self._decode_typed = isolated(kind, MsgpackDecoder(kind).decode)
+        self._decode_typed = isolated(kind, MsgpackDecoder[Any](kind).decode)
         migrate = getattr(kind, "migrate", None)
         self._migrate = None if migrate is None else isolated(kind, migrate)
 
