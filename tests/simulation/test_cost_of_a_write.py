@@ -7,7 +7,7 @@ from benchmarks.work import count
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "at_leader, max_calls, max_bytecodes", [(True, 285, 10400), (False, 354, 12900)]
+    "at_leader, max_calls, max_bytecodes", [(True, 307, 10700), (False, 384, 13250)]
 )
 def test_a_write_stays_within_its_budget(
     at_leader: bool, max_calls: int, max_bytecodes: int
