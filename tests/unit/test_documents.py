@@ -5,6 +5,7 @@ import re
 import subprocess
 import sys
 import tomllib
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -149,6 +150,7 @@ def names(tree: ast.Module) -> set[str]:
     return found
 
 
+@cache
 def definitions(file: Path) -> set[str]:
     """What a module defines, with the methods of its classes as `Class.method`."""
     tree = ast.parse(file.read_text())

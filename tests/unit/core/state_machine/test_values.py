@@ -23,6 +23,7 @@ from typing import (
     get_origin,
     get_type_hints,
 )
+from unittest.mock import patch
 
 import pytest
 from hypothesis import example, given
@@ -145,7 +146,9 @@ def source_of(value: Any) -> abc.Callable[[], Any]:
 
 def replica_of(cls: Any) -> Replica[Any]:
     try:
-        return Replica(cls(None), check_seconds=None)
+        # A generated class has no source, and finding that out would take most of the test's time.
+        with patch("wraft.core._state_machine.releases.sources_of", lambda _: None):
+            return Replica(cls(None), check_seconds=None)
     except InvalidState as error:
         raise Rejected from error
 

@@ -13,8 +13,8 @@ from types import ModuleType
 from typing import Final
 from weakref import WeakKeyDictionary
 
-_IMPORTED: Final[WeakKeyDictionary[ModuleType, tuple[object, bytes]]] = WeakKeyDictionary()
-"""The source of modules, with their ``__spec__``, which a reload replaces."""
+_IMPORTED: Final[WeakKeyDictionary[ModuleType, tuple[object, Path, bytes]]] = WeakKeyDictionary()
+"""Each module's ``__spec__``, which a reload replaces, and its file and source."""
 
 
 class Sources:
@@ -65,8 +65,10 @@ class Sources:
             if module is main or is_in_home or (root in roots and self._roots_for(name)):
                 with suppress(OSError):
                     if not _is_remembered(module):
-                        _IMPORTED[module] = module.__spec__, Path(file).read_bytes()
-                    self._imported[Path(file).absolute()] = _IMPORTED[module][1]
+                        path = Path(file).absolute()
+                        _IMPORTED[module] = module.__spec__, path, path.read_bytes()
+                    _, path, source = _IMPORTED[module]
+                    self._imported[path] = source
 
     def _roots_for(self, module: str) -> list[Path]:
         """Return the folders in which a module of this name would be the author's."""
