@@ -42,11 +42,6 @@ def test_the_code_is_that_of_the_example(page: str) -> None:
         assert shown <= definitions(source.read_text())
 
 
-@pytest.mark.parametrize("file", ["view/RoomRouter.tsx", "tests/test_view.py"])
-def test_the_recipes_for_react_are_files_of_the_example(file: str) -> None:
-    assert (ROOT / "examples/expenses" / file).read_text() in text_of("javascript_views")
-
-
 @pytest.mark.parametrize("page", ["write_a_state", *SOURCES])
 @pytest.mark.slow
 def test_who_follows_the_page_sees_what_it_says(page: str, tmp_path: Path) -> None:

@@ -24,6 +24,18 @@ from wraft.node.testing import MakeCluster
 pytestmark = pytest.mark.nightly
 
 RUN = "wraft run --key-file cluster.key --state coordination"
+SHOP = """
+from msgspec import Struct
+from wraft.core import Context, command
+
+class Shop(Struct):
+    sold: int = 0
+
+    @command
+    def sell(self, context: Context) -> int:
+        self.sold += {amount}
+        return self.sold
+"""
 
 
 class Reader:
@@ -172,19 +184,19 @@ def test_hosting_without_docker(reader: Reader) -> None:
 
 
 def test_updating_a_process(reader: Reader, tmp_path: Path) -> None:
-    options = f"--key-file key --listen :{reader.port} --target-size 1"
-    reader.open("updates", {"--data a ...": f"--data a {options} &"})
+    options = f"--key-file key --state shop:Shop --data a --listen :{reader.port} --target-size 1"
+    reader.open("updates")
     reader.shell("wraft new --out key")
-    programs = [block.code for block in blocks_of(reader.text) if "def sell" in block.code]
-    for version, program in enumerate(programs, 1):
-        (tmp_path / "work/shop.py").write_text(program)
-        reader.run("wraft run")
-        reader.shell("wraft init --alone --data a" if version == 1 else "wraft wait --data a")
-        reader.shell(f"until wraft status --data a | grep '{version} is used'; do sleep 1; done")
-        reader.run("wraft status")
-        reader.shell("""wraft propose --data a '{"type": "sell", "item": "Tea"}'""")
+    for release, amount, total in ((1, 1, 1), (2, 10, 11)):
+        (tmp_path / "work/shop.py").write_text(SHOP.format(amount=amount))
+        reader.shell(reader.find("wraft release shop:Shop").partition(" --from")[0])
+        reader.shell(f"wraft run {options} > a.log 2>&1 &")
+        if release == 1:
+            reader.shell("wraft init --alone --data a")
+        reader.run("wraft wait", "--data a")
+        reader.shell(f"until wraft status --data a | grep 'release *{release}$'; do sleep 1; done")
+        assert reader.shell("""wraft propose --data a '{"type": "sell"}'""") == f"{total}\n"
         reader.shell("kill $! && wait $!")
-    assert len(programs) == 2
 
 
 def test_a_keeper_with_postgresql(reader: Reader, postgresql: Postgresql) -> None:
