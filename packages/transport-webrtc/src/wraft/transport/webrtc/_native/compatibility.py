@@ -27,6 +27,7 @@ _INTERNALS: Final = {
         "_rttvar",
         "_send_chunk",
         "_srtt",
+        "_t3_expired",
         "_transmit",
         "_update_rto",
     ],

@@ -27,7 +27,7 @@ from aiortc.rtcsctptransport import (
 
 
 MAX_IN_FLIGHT = 128 * 2**10
-"""The largest congestion window, in bytes. aiortc ignores the peer's receiver window."""
+"""The largest congestion window, in bytes. Before 1.18.1, aiortc ignores the peer's window."""
 
 _RTO_MIN = 0.2
 """The shortest retransmission timeout, in seconds. aiortc uses the one second of RFC 9260, section
@@ -80,6 +80,13 @@ class CorrectedAssociation(RTCSctpTransport):
         super()._update_rto(R)
         if self._srtt is not None and self._rttvar is not None:
             self._rto = max(_RTO_MIN, min(self._srtt + 4 * self._rttvar, SCTP_RTO_MAX))
+
+    def _t3_expired(self) -> None:
+        # Since 1.18.1, aiortc doubles the timeout each time. Under heavy packet loss, the pauses
+        # grow until the peer closes the connection as silent. The congestion window still shrinks.
+        timeout = self._rto
+        super()._t3_expired()
+        self._rto = timeout
 
     async def _send_chunk(self, chunk: Chunk, **options: Any) -> None:  # They vary by version.
         try:
