@@ -48,7 +48,7 @@ def test_a_version_that_this_program_does_not_know_is_not_applied() -> None:
 def test_a_snapshot_of_a_newer_version_is_stored_and_not_loaded() -> None:
     rig = Rig("abc").follow()
     newer = Rig().machine
-    newer.release = NEXT_RELEASE.release
+    newer.programs.release = NEXT_RELEASE.release
     encoded = prepare_snapshot(Snapshot(9, 1, 8, NEXT_RELEASE, newer.snapshot()))
     size = len(encoded.payload)
     rig.deliver("b", InstallSnapshot(1, 9, 1, size, encoded.digest, 0, encoded.payload))
