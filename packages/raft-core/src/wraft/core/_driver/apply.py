@@ -123,12 +123,15 @@ class Applier(Struct, frozen=True):
     def prepare_switch(self, raft: RaftState) -> None:
         """While an earlier release is active, migrate a copy of the state and offer this member's.
 
-        A process does so once, as a trial. If ``migrate`` fails, only this member stops.
+        A process (``is_lazy``) migrates once, as a trial. A page does so after every change,
+        because it shows the copy. If ``migrate`` fails, only this member stops.
         """
         programs = self.machine.programs
         old = raft.configuration.release
         new = programs.own.release
-        may_offer = old == programs.release and old != new and raft.code.upgrade != (old, new)
+        has_applied_old = programs.release == old
+        has_offered = raft.code.upgrade == (old, new)
+        may_offer = has_applied_old and old != new and not has_offered
         if self.health.blocked or (programs.is_lazy and not may_offer):
             return
         try:

@@ -97,13 +97,16 @@ def find_difference(
 ) -> Difference | None:
     """Return the first difference, or None.
 
+    Values are compared by position in *columns*, such as all keys of a dict or one field of many
+    Structs, which leaves most of the work to C.
+
     :param name: what to call the values
     :param allows: whether a value may change from one type to another
     :param unshared: also report a mutable object that occurs twice in ``one``
     """
     todo = [_Column([one], [other], lambda _: name)]
-    seen: set[int] = set()
-    compared: set[tuple[int, int]] = set()
+    seen: set[int] = set()  # The mutable objects in `one`, to notice any that occur twice.
+    compared: set[tuple[int, int]] = set()  # Pairs of such objects, so that cycles end.
     while todo:
         column = todo.pop()
         if not column.ones:

@@ -22,6 +22,7 @@ SMALL: Final = 500
 """Counting the references to this many objects takes about as long as applying a command."""
 
 _HOLDERS: Final = (tuple, frozenset, partial, MethodType, MappingProxyType)
+"""Objects that count as immutable, but can hold mutable data."""
 _CACHE: Final = type(cache(len))
 
 

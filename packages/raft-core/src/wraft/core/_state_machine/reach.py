@@ -48,7 +48,8 @@ class Variable(NamedTuple):
 def walk(roots: Iterable[object], enters: Callable[[Any], bool]) -> Iterator[tuple[Any, int]]:
     """Yield each reachable object once, with an estimate of how many similar ones there are.
 
-    Code comes first, and data breadth first, so the rows of large tables come last.
+    Code comes first, and data breadth first, so the rows of large tables come last. The estimate
+    lets a caller sample such rows instead of checking all of them.
 
     :param enters: whether to yield an object, and to follow what it uses or holds
     """
