@@ -9,7 +9,7 @@ from msgspec import Raw, Struct, inspect, msgpack
 from wraft.core import Context, command
 from wraft.core._releasing.migration import Loaded, check_migration
 from wraft.core._state_machine.conversion import DROPPED, Converter
-from wraft.core._state_machine.stored import SchemaMismatch, StateDecoder
+from wraft.core._state_machine.stored import CommandDecoder, SchemaMismatch, StateDecoder
 from wraft.core._state_machine.unstorable import from_stored, to_stored
 
 
@@ -87,3 +87,27 @@ def test_such_a_migration_can_be_released() -> None:
     warnings: list[str] = []
     check_migration([Loaded(1, OldHall())], Loaded(2, Hall()), warnings.append)
     assert not warnings
+
+
+def test_migrate_command_must_not_make_two_keys_equal() -> None:
+    data = msgpack.encode(OldHall.price({OldSeat("a"): 5, OldSeat("A"): 7}))
+    assert Converter(Hall, 2).convert(data, 1) == DROPPED
+
+
+class NewerSeat(Seat, frozen=True):
+    floor: int = 0
+
+
+@pytest.mark.parametrize(
+    "moves",
+    [{NewerSeat("A", floor=1): Seat("B")}, {Seat("A"): NewerSeat("B", floor=1)}],
+    ids=["key", "value"],
+)
+def test_a_command_with_an_unknown_field_in_such_a_dict_is_rejected(moves: object) -> None:
+    with pytest.raises(SchemaMismatch, match="Seat has no field `floor`"):
+        CommandDecoder(dict[Seat, Seat]).decode_all([msgpack.encode(moves)])
+
+
+def test_a_command_with_keys_that_lack_a_new_field_is_accepted() -> None:
+    data = msgpack.encode({Seat("A"): 5})
+    assert CommandDecoder(dict[NewerSeat, int]).decode_all([data]) == [{NewerSeat("A"): 5}]

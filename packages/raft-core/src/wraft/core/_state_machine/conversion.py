@@ -53,7 +53,7 @@ class Converter:
             return data
         try:
             command = self._hook(_decode_for_hook(data), version)
-            return DROPPED if command is None else encode(command)
+            return DROPPED if command is None else _encode_converted(command)
         except (MemoryError, RecursionError, SystemExit) as error:
             raise StateFailed(f"migrate_command has raised {error!r}") from error
         except Exception:  # noqa: BLE001 - the user's code, which fails on every member
@@ -82,6 +82,14 @@ class Converter:
         releases = releases_of(self._kind)
         found = [release for release in releases.all if release.number == version]
         return Codec(releases.load(found[-1])) if found else None
+
+
+def _encode_converted(command: Any) -> bytes:
+    """:raises ValueError: keys were edited to be equal, so decoding would keep only one of them"""
+    data = encode(command)
+    if len(encode(_decode_for_hook(data))) < len(data):
+        raise ValueError("it has made two keys of a dict equal: merge or remove them there")
+    return data
 
 
 def _decode_for_hook(data: bytes) -> Any:

@@ -41,9 +41,8 @@ T = TypeVar("T")
 _encode: Final = msgspec.msgpack.Encoder().encode
 _decode_tag: Final = MsgpackDecoder(Any).decode
 
-# These get only parts of a command whose depth ``decode_all`` has already checked.
+# This gets only parts of a command whose depth ``decode_all`` has already checked.
 _decode_fields: Final = msgspec.msgpack.Decoder(dict[str, Raw] | list[Raw]).decode  # noqa: TID251 - checked
-_decode_items: Final = msgspec.msgpack.Decoder(dict[Any, Raw] | list[Raw]).decode  # noqa: TID251 - checked
 
 _FEW: Final = 16
 """A longer collection is compared by its encoding before Python visits its items."""
@@ -358,7 +357,7 @@ def _outer_level(data: Raw, kind: inspect.Type) -> Any:
     """Decode no more than the type has. An unknown field could hold keys whose hashes collide."""
     members = members_of(kind)
     with suppress(DecodeError):
-        return (_decode_items if inspect.DictType in map(type, members) else _decode_fields)(data)
+        return (_decode_level if inspect.DictType in map(type, members) else _decode_fields)(data)
     return None
 
 
@@ -392,7 +391,8 @@ def _parts(stored: Any, kind: inspect.Type) -> Iterable[tuple[Any, inspect.Type]
         return [(stored, one) for one in kind.types]
     if isinstance(stored, dict):
         if isinstance(kind, inspect.DictType):
-            keys = _each(stored, kind.key_type)
+            unwrapped = (key.stored if isinstance(key, _AnyKey) else key for key in stored)
+            keys = _each(unwrapped, kind.key_type)
             if keys:
                 _require_distinct(stored)
             return [*keys, *_each(stored.values(), kind.value_type)]
