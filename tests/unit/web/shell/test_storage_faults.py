@@ -33,7 +33,7 @@ from wraft.core.errors import StorageFailed, Superseded
 from wraft.core.interfaces import Journal
 from wraft.storage.indexeddb import IndexedDbStorage
 from wraft.transport.common import Durability, Kind, new_key
-from wraft.web._shell.storage.cluster_store import LINK_NOTES
+from wraft.web._shell.storage.cluster_store import LINK_NOTES, OLD_VERSIONS
 from wraft.web.app import PageOptions
 
 
@@ -286,6 +286,18 @@ async def test_a_version_is_offered_even_if_the_page_cannot_start(devices: Devic
         await devices.reload(ann)
     assert devices.tasks.pop(ann).exception()
     assert offered(ann) == 7
+
+
+@pytest.mark.parametrize("label, source", [("cloned", "discarded"), ("forked-journal", "journal")])
+async def test_a_version_that_an_earlier_page_has_stored_is_offered(
+    devices: Devices, label: str, source: str
+) -> None:
+    (ann,) = await meet(devices, 1)
+    file = json.dumps({"app": ann.store.app, "release": 0, "state": {"total": 99}})
+    ann.area.setItem(f"{ann.store.item_key(OLD_VERSIONS)}000001/{label}", file)
+    await devices.reload(ann)
+    assert offered(ann) == 99
+    assert [one.source for one in ann.session.copies.set_aside()] == [source]
 
 
 async def test_what_is_missing_is_added_once_even_if_two_people_add_it(devices: Devices) -> None:

@@ -133,7 +133,7 @@ async def test_an_old_link_with_a_version_set_aside_is_not_deleted_with_the_new_
     store: ClusterStore, area: FakeArea, *, hide: bool
 ) -> None:
     new = store.with_key(new_key())
-    area.setItem(f"{store.item_key(OLD_VERSIONS)}000001/discarded/replaced", "{}")
+    area.setItem(f"{store.item_key(OLD_VERSIONS)}000001/replaced", "{}")
     store.move_to(new, hide=hide)
     await delete_cluster(area, store.browser, store.app, new.name)
     assert await listed(store) == {store.name}

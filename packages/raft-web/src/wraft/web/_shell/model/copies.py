@@ -48,6 +48,9 @@ Reason = Literal["replaced", "forked", "corrupt", "cloned", "unreadable", "outda
 Source = Literal["discarded", "journal"]
 """A version from the journal of another link may have items that its pending changes refer to."""
 
+_JOURNAL_SUFFIX: Final = "-journal"
+"""Follows the reason in the storage key of such a version."""
+
 
 class Version(NamedTuple):
     """A discarded state."""
@@ -63,9 +66,11 @@ def _stored_versions(store: ClusterStore) -> list[Version]:
     prefix = store.item_key(OLD_VERSIONS)
     versions = []
     for item in sorted(keys_under(store.area, prefix)):
-        _, source, reason = item.removeprefix(prefix).split("/")
+        label = item.rpartition("/")[2]
+        reason = cast("Reason", label.removesuffix(_JOURNAL_SUFFIX))
+        source: Source = "journal" if label.endswith(_JOURNAL_SUFFIX) else "discarded"
         text = str(store.area.getItem(item))
-        versions.append(Version(cast("Reason", reason), text, cast("Source", source), item))
+        versions.append(Version(reason, text, source, item))
     return versions
 
 
@@ -241,7 +246,8 @@ class Copies:
             return True
         if len(stored) < MAX_VERSIONS:
             last = stored[-1].item.removeprefix(self._prefix).partition("/")[0] if stored else 0
-            item = f"{self._prefix}{int(last) + 1:06}/{version.source}/{version.reason}"
+            suffix = _JOURNAL_SUFFIX if version.source == "journal" else ""
+            item = f"{self._prefix}{int(last) + 1:06}/{version.reason}{suffix}"
             with suppress(Exception):  # JsException exists only inside Pyodide.
                 self.store.area.setItem(item, version.text)
                 return True
