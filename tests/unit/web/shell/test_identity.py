@@ -11,7 +11,7 @@ from msgspec import Struct
 
 from tests.unit.transport.keeper.keepers import TappedKeeper
 from tests.unit.web.shell.browser import Add, Browser, CounterApp, Devices
-from wraft.core import Context, Refused, command
+from wraft.core import Context, Refused, TooLarge, command
 from wraft.core.memory import MemoryNetwork
 from wraft.transport.common import Durability, new_key
 from wraft.transport.common.unstable import parse_invitation
@@ -102,6 +102,10 @@ class Petition(Struct):
         return context.sender
 
     @command
+    def sign_for(self, context: Context, names: list[str]) -> dict[str, str]:
+        return dict.fromkeys(names, context.sender)
+
+    @command
     def count(self, context: Context) -> int:
         return self.total
 
@@ -128,14 +132,37 @@ async def test_a_command_that_uses_its_sender_asks_who_that_is(
     assert not phone.page.is_shown("own-name")
 
 
-@pytest.mark.parametrize("closes_page", [True, False])
-async def test_a_command_that_waits_for_a_name_is_pending_and_survives_a_reload(
-    devices: Devices, monkeypatch: pytest.MonkeyPatch, *, closes_page: bool
-) -> None:
+@pytest.fixture
+async def phone(devices: Devices, monkeypatch: pytest.MonkeyPatch) -> Browser:
+    """A device without a name, in a petition that lists Ann."""
     monkeypatch.setattr(CounterApp, "make_state", lambda _: Petition())
     laptop, phone = await devices.add(bootstrap=True), await devices.add()
     await choose_name(laptop, "Ann")
     await phone.until(lambda: listed(phone) == ["Ann"])
+    return phone
+
+
+async def test_a_command_that_waits_for_a_name_keeps_its_arguments(phone: Browser) -> None:
+    names = ["Ben"]
+    signed = phone.app.member.do.sign_for(names)
+    names.clear()
+    await pick(phone, "Ann")
+    assert list(await signed) == ["Ben"]
+
+
+@pytest.mark.parametrize("names, error", [(["x" * 300_000], TooLarge), ([1], TypeError)])
+async def test_a_command_that_cannot_be_queued_raises_instead_of_waiting_for_a_name(
+    phone: Browser, names: list[object], error: type[Exception]
+) -> None:
+    with pytest.raises(error):
+        phone.app.member.do.sign_for(names)
+    assert not phone.app.member.changes
+
+
+@pytest.mark.parametrize("closes_page", [True, False])
+async def test_a_command_that_waits_for_a_name_is_pending_and_survives_a_reload(
+    devices: Devices, phone: Browser, *, closes_page: bool
+) -> None:
     room = phone.app.member
     room.do.sign()
     await phone.shows("saving", "Saving…")

@@ -17,7 +17,7 @@ from wraft.core._consensus import log
 from wraft.core._consensus.configuration import decode_configuration
 from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.log import IncomingSnapshot
-from wraft.core._driver.proposals import Proposals
+from wraft.core._driver.proposals import Proposals, require_proposable
 from wraft.core._state_machine.annotations import HasFields, is_array
 from wraft.core._state_machine.commands import (
     Guess,

@@ -10,10 +10,8 @@ from itertools import islice
 from math import ceil
 from typing import TYPE_CHECKING, Any, Final, cast
 
-import msgspec
-
 from wraft.core import Call, CommandFailed, Config, Node, OutcomeUnknown, RaftError, Refused, Status
-from wraft.core.unstable import Guess
+from wraft.core.unstable import Codec, Guess, require_proposable
 from wraft.web._shell.model.presence import MARK, Presence
 from wraft.web._shell.page.urls import format_fragment, parse_fragment
 from wraft.web._shell.ui.errors import failed_write, obsolete_change
@@ -249,11 +247,6 @@ class MemberRoom(BaseRoom):
                 future.set_result(outcome)
 
         self._identify_sender(command)
-        if self._held is not None and _is_encodable(command):  # `_enqueue` rejects any other.
-            self._held.append(_HeldCommand(command, done))
-            self.pending.watch()
-            self.refresh()
-            return future
         try:
             self._enqueue(command, done)
         except (RaftError, TypeError) as error:  # User input, such as a lone surrogate, can do it.
@@ -263,7 +256,13 @@ class MemberRoom(BaseRoom):
 
     def _enqueue(self, command: Any, done: Callable[[Any], None]) -> None:
         sender = self.presence.people.me.id
-        self._node.enqueue(command, done, sender=sender, is_owner=self.ownership.is_owner)
+        if self._held is None:
+            self._node.enqueue(command, done, sender=sender, is_owner=self.ownership.is_owner)
+        else:  # Check and copy it as the queue would, because the app may now clear its input.
+            codec = Codec(self._node.state)
+            data = codec.encode_command(command)
+            require_proposable(data, sender)
+            self._held.append(_HeldCommand(codec.commands.decode(data), done))
         self.pending.watch()
         self.refresh()
 
@@ -368,14 +367,6 @@ class MemberRoom(BaseRoom):
                 callback(self.presence.people.person_at(sender), data)
 
         return self._node.observe_messages(take)
-
-
-def _is_encodable(command: object) -> bool:
-    try:
-        msgspec.msgpack.encode(command)
-    except (TypeError, ValueError, OverflowError, msgspec.MsgspecError):
-        return False
-    return True
 
 
 def _as_failure(error: RaftError | TypeError) -> RaftError:
