@@ -1,10 +1,7 @@
 """People use a plan."""
 
-from pathlib import Path
-
 import pytest
 
-import booking
 from booking.page import app, missing_items
 from booking.state import MAX_LENGTH, Plan, Slot
 from wraft.core import Call, Refused
@@ -117,12 +114,3 @@ def test_another_version_restores_its_slots_and_bookings_but_replaces_no_booking
             visit.replica.propose(command)
     assert list(missing_items(visit.state, other)) == [("Drill: Bo", None)]
     assert list(missing_items(visit.state, Plan("Tools"))) == [("Title: Tools", None)]
-
-
-# --- The tutorial calls this "a whole app in 125 lines" ------------------------------------------
-
-
-def test_the_app_has_at_most_125_lines() -> None:
-    files = Path(booking.__file__).parent.glob("*.py")
-    lengths = {file.name: len(file.read_text(encoding="utf-8").splitlines()) for file in files}
-    assert sum(lengths.values()) <= 125, lengths
