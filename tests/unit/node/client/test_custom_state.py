@@ -64,7 +64,7 @@ class Tickets(Struct):
     def misbehave(self, how: str) -> str:
         while how == "loop":
             pass
-        if how == "modify":
+        if how.startswith("modify"):
             self.left = 0
         if how == "cancel":
             raise asyncio.CancelledError
@@ -167,12 +167,17 @@ async def test_a_read_only_token_changes_nothing(members: Members) -> None:
             await client.read(Tickets.remaining)
 
 
-async def test_a_query_that_modifies_a_large_state_misleads_nobody(members: Members) -> None:
+@pytest.mark.parametrize(
+    ("how", "message"), [("modify", "modifies the State"), ("modify and fail", "raised KeyError")]
+)
+async def test_a_query_that_modifies_a_large_state_misleads_nobody(
+    members: Members, how: str, message: str
+) -> None:
     members.members[0].node._programs.own.mirror.due = inf  # type: ignore[union-attr]  # as if large
     async with client_of(members) as client:
         for _ in range(10):
-            with pytest.raises(QueryFailed, match="modifies the State"):
-                await client.read(Tickets.misbehave("modify"))
+            with pytest.raises(QueryFailed, match=message):
+                await client.read(Tickets.misbehave(how))
             assert await client.read(Tickets.remaining) == 1000
 
 

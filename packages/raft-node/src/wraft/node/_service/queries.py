@@ -170,16 +170,24 @@ class Queries:
 
         if codec is self.codec and name not in self._active_codec().queries:
             _ = self._node.state  # Its migration must not count towards the query's time.
-        result = self.limit(name, run)
-        self._runs[name] += 1
-        # The check is expensive, so do it often at first, and then ever more rarely.
-        if _is_power_of_two(self._runs[name]) and self._node.undo_changes():
+        try:
+            result = self.limit(name, run)
+        except RaftError:
+            if self._undo_changes_if_due(name):
+                del self._runs[name]
+            raise
+        if self._undo_changes_if_due(name):
             # Something else may have made that change.
             result = self.limit(name, run)
             if self._node.undo_changes():
                 del self._runs[name]
                 raise QueryFailed(f"{name} modifies the State: copy a value before you change it")
         return result
+
+    def _undo_changes_if_due(self, name: str) -> bool:
+        """Count a run. The check is expensive, so do it often at first, then ever more rarely."""
+        self._runs[name] += 1
+        return _is_power_of_two(self._runs[name]) and self._node.undo_changes()
 
     def _evaluate(self, query: Query[Any, Any], codec: Codec) -> bytes:
         name = type(query).__name__
