@@ -186,8 +186,7 @@ def _correct(draft: Path, deployed: list[Path]) -> None:
 
 
 def _follow_rename(view: str) -> str:
-    view = re.sub(r'(\w+\.command), "id", ""', r'\1, "id", getattr(\1, "item_id", "")', view)
-    return view.replace("else room.do.add)", "else lambda id, title: room.do.add(title, id))")
+    return re.sub(r'(\w+\.command), "id", ""', r'\1, "id", getattr(\1, "item_id", "")', view)
 
 
 def _edit(source: str, number: int) -> str:

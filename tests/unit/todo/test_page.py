@@ -181,6 +181,25 @@ def test_a_new_title_for_a_deleted_item_can_add_it_again(ann: Page, ben: Page) -
     assert items(ann) == items(ben) == "A C X"
 
 
+@pytest.mark.parametrize("text", ["X", "Y"])
+def test_a_resent_title_is_kept_if_its_item_is_restored_first(
+    ann: Page, ben: Page, text: str
+) -> None:
+    begin_edit(ann, "B", "X")
+    ben.click("Delete: B")
+    ann.press("New text for: B", "Enter")
+    ann.go_offline()
+    if text == "X":
+        ann.click("Try again")
+    else:
+        ann.fire("X", "dblclick")
+        ann.fill("New text for: X", text)
+        ann.press("New text for: X", "Enter")
+    ben.click("Undo")
+    ann.go_online()
+    assert items(ann) == items(ben) == f"A B+ C {text}"
+
+
 @pytest.mark.parametrize("is_offline", [False, True])
 def test_deleted_items_return_to_their_places(ann: Page, is_offline: bool) -> None:
     if is_offline:

@@ -115,9 +115,11 @@ def save_edit(room: Room[TodoState]) -> None:
     old = window.edit.old.title
     title = trim(window.edit.text)
     if title != old:
-        if unsaved.forget(room, id):
+        if unsaved.refused_changes(room, id):
             if title:
                 unsaved.retry(room, id, title)
+            else:
+                unsaved.forget(room, id)
         elif title:
             room.do.retitle(id, title, old)
             _offer_undo(room, f"Changed “{old}”.", [TodoState.retitle(id, old, title)])

@@ -8,7 +8,9 @@ from msgspec import Struct
 from todo.state import CHANGED, Todo, TodoState
 from wraft.core import CommandFailed, OutcomeUnknown, RaftError
 from wraft.web import Room
+from wraft.web.app import Change
 
+_ADD = type(TodoState.add("", ""))
 _REMOVE = type(TodoState.remove(""))
 _REMOVE_ALL = type(TodoState.remove_all({}))
 
@@ -58,9 +60,14 @@ def review(state: TodoState, room: Room[TodoState]) -> tuple[dict[str, Todo], di
     return todos, notes
 
 
+def refused_changes(room: Room[TodoState], id: str) -> list[Change]:
+    """Return the refused changes of an item."""
+    return [one for one in room.changes if one.error and getattr(one.command, "id", "") == id]
+
+
 def forget(room: Room[TodoState], id: str) -> bool:
     """Discard the refused texts of an item. Return whether it had any."""
-    refused = [one for one in room.changes if one.error and getattr(one.command, "id", "") == id]
+    refused = refused_changes(room, id)
     for change in refused:
         room.discard(change)
     return bool(refused)
@@ -68,11 +75,14 @@ def forget(room: Room[TodoState], id: str) -> bool:
 
 def retry(room: Room[TodoState], id: str, title: str) -> None:
     """Send a text instead of the refused ones, adding the item if the list lacks it."""
+    is_new = any(isinstance(one.command, _ADD) for one in refused_changes(room, id))
     forget(room, id)
     if id in room.optimistic_state.todos:
         room.do.retitle(id, title)
-    else:
+    elif is_new:
         room.do.add(title, id)
+    else:  # With the old id, this would do nothing if somebody restored the item first.
+        room.do.add(title)
 
 
 def _describe(error: RaftError | None) -> str:
