@@ -87,7 +87,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "test_a_version_that_was_set_aside_follows_to_the_new_link",
         "web/_shell/model/copies.py",
         "fits = False",
-        "old.area.removeItem(item)",
+        "old.area.removeItem(version.item)",
     ),
     Mutant(
         "a page replaces another copy on the server without asking",
@@ -414,7 +414,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "test_no_number_of_switches_deletes_a_version",
         "web/_shell/model/copies.py",
         "        if self._waived == reason:",
-        "        if self._waived == reason or len(self._stored()) >= MAX_VERSIONS:",
+        "        if self._waived == reason or len(_stored_versions(self.store)) >= MAX_VERSIONS:",
     ),
     Mutant(
         "a version counts as kept although the browser refused it",
