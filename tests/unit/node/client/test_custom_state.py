@@ -168,7 +168,7 @@ async def test_a_read_only_token_changes_nothing(members: Members) -> None:
 
 
 @pytest.mark.parametrize(
-    ("how", "message"), [("modify", "modifies the State"), ("modify and fail", "raised KeyError")]
+    "how, message", [("modify", "modifies the State"), ("modify and fail", "raised KeyError")]
 )
 async def test_a_query_that_modifies_a_large_state_misleads_nobody(
     members: Members, how: str, message: str
