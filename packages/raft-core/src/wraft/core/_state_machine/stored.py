@@ -108,7 +108,7 @@ class StoredKey(dict[Any, Any]):
 
     __slots__ = ()
 
-    def __hash__(self) -> int:  # type: ignore[override]
+    def __hash__(self) -> int:  # type: ignore[override]  # dict declares itself unhashable
         return hash(frozenset((name, as_key(value)) for name, value in self.items()))
 
 
