@@ -1,6 +1,7 @@
-"""Each correction of aiortc's SCTP fixes a bug that stock aiortc still has.
+"""Each correction of aiortc's SCTP fixes a bug in the oldest aiortc that we support.
 
-If an assertion about stock aiortc fails after an upgrade, delete that correction.
+The lock file has that version. If an assertion about stock aiortc fails after you raise the lower
+bound, delete that correction.
 """
 
 import asyncio

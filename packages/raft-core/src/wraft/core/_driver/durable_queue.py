@@ -40,7 +40,7 @@ from wraft.core._consensus.raft import Raft
 from wraft.core._driver.health import StateHealth, active_version
 from wraft.core._driver.proposals import max_batch_bytes, require_proposable
 from wraft.core._driver.timer_queue import Timed
-from wraft.core._state_machine.failures import command_failure
+from wraft.core._state_machine.failures import command_failure, encode_failure
 from wraft.core._state_machine.sessions import (
     COMMAND_OVERHEAD,
     Outcome,
@@ -56,6 +56,7 @@ from wraft.core.errors import (
     OutcomeUnknown,
     Overloaded,
     RaftError,
+    Refused,
     StorageFailed,
     UnsupportedVersion,
 )
@@ -85,7 +86,9 @@ class _Record(Struct, frozen=True, array_like=True):
 _encode: Final = msgspec.msgpack.Encoder().encode
 _decode: Final = MsgpackDecoder(_Record).decode
 _decode_plain: Final = MsgpackDecoder(Any).decode
-_OBSOLETE: Final = Outcome(FAILED, b"Refused: this version of the program lacks this command")
+_OBSOLETE: Final = Outcome(
+    FAILED, encode_failure(Refused("this version of the program lacks this command"))
+)
 
 
 class QueuedCommand:

@@ -1,7 +1,8 @@
-"""Encodes the exception of a failed command, and recreates it for the proposer.
+"""The data of a FAILED outcome, and the error that the proposer gets for it.
 
-The encoding is the exception's name and message. For a subclass of ``Refused``, a byte that UTF-8
-never uses follows, and then its ``_Details``.
+An exception is encoded as its name and message. For a subclass of ``Refused``, a byte that UTF-8
+never uses follows, and then its ``_Details``. An outcome that only lacks its result begins with
+words that cannot be an exception's name. Snapshots store outcomes, so none of this can change.
 """
 
 from collections.abc import Iterator
@@ -21,6 +22,10 @@ from wraft.core.errors import CommandFailed, OutcomeUnknown, QuotaExceeded, Raft
 MAX_ERROR_CHARACTERS: Final = 1000
 """The maximum length of an exception's message in a reply, as it may quote a whole command."""
 
+ALREADY_ANSWERED: Final = b"a repeated command whose result its client had received already"
+
+_REFUSED: Final = b"Refused: "
+_LOST_RESULT: Final = b"applied, but its result "
 _SEPARATOR: Final = b"\xff"
 
 
@@ -54,6 +59,17 @@ def encode_failure(error: Exception) -> bytes:
     return data + _SEPARATOR + encode(_Details(classes, dict(_attributes(error))))
 
 
+def encode_lost_result(reason: str) -> bytes:
+    """Return the data for a command that succeeded. ``reason`` continues "its result"."""
+    reason = reason[: MAX_ERROR_CHARACTERS - len(_LOST_RESULT)]
+    return _LOST_RESULT + reason.encode(errors="backslashreplace")
+
+
+def is_lost_result(data: bytes) -> bool:
+    """Return whether the command succeeded, although its outcome is FAILED."""
+    return data.startswith(_LOST_RESULT)
+
+
 def _attributes(error: Refused) -> Iterator[tuple[str, bytes]]:
     """Yield the attributes. Those that are large or would change on the way are empty."""
     for name, value in {"args": list(error.args), **vars(error)}.items():
@@ -75,14 +91,14 @@ def _decode_attribute(kind: type[Refused], name: str, data: bytes) -> Any:
 
 def command_failure(data: bytes) -> RaftError:
     """Return the error of a failed command."""
-    if data.startswith(b"Refused: "):
-        message, _, details = data.removeprefix(b"Refused: ").partition(_SEPARATOR)
+    if data.startswith(_REFUSED):
+        message, _, details = data.removeprefix(_REFUSED).partition(_SEPARATOR)
         text = message.decode(errors="backslashreplace")
         with suppress(Exception):  # This program may have another version of the class.
             return _recreate(_decode_details(details), text) if details else Refused(text)
         return Refused(text)
     text = data.decode(errors="backslashreplace")
-    if text.startswith(("applied, but ", "a repeated command ")):  # No exception has such a name.
+    if is_lost_result(data) or data == ALREADY_ANSWERED:
         return OutcomeUnknown(text)
     name, _, rest = text.partition(": ")
     return QuotaExceeded(rest) if name == QuotaExceeded.__name__ else CommandFailed(text)

@@ -19,8 +19,8 @@ from wraft.core._state_machine.conversion import Converter
 from wraft.core._state_machine.copying import copy_into, copy_of
 from wraft.core._state_machine.equality import compare_alike
 from wraft.core._state_machine.failures import (
-    MAX_ERROR_CHARACTERS,
     clear_locals,
+    encode_lost_result,
 )
 from wraft.core._state_machine.introspection import (
     serializer_of,
@@ -303,8 +303,7 @@ class Program:
 
 
 def _without_result(reason: str) -> Outcome:
-    message = f"applied, but its result {reason}"[:MAX_ERROR_CHARACTERS]
-    return Outcome(FAILED, message.encode(errors="backslashreplace"))
+    return Outcome(FAILED, encode_lost_result(reason))
 
 
 def unsupported_command(error: msgspec.DecodeError) -> UnsupportedVersion:

@@ -23,10 +23,16 @@ from typing import Final
 import msgspec
 from msgspec import Struct, field
 
+from wraft.core._state_machine.failures import (
+    ALREADY_ANSWERED,
+    encode_failure,
+    encode_lost_result,
+    is_lost_result,
+)
 from wraft.core._types import Count, FirstNumber, Name
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core._wire.messages import EXPIRED, FAILED, AnswerStatus
-from wraft.core.errors import UnsupportedVersion
+from wraft.core.errors import Refused, UnsupportedVersion
 
 # All members must apply the log identically, so an existing cluster cannot change these limits.
 
@@ -100,17 +106,13 @@ class ClientSession(Struct):
     """The horizon when this session started. Older commands belong to an expired session."""
 
 
-_ALREADY_ANSWERED: Final = Outcome(
-    FAILED, b"a repeated command whose result its client had received already"
-)
+_ALREADY_ANSWERED: Final = Outcome(FAILED, ALREADY_ANSWERED)
 
 _DROPPED_RESULT: Final = Outcome(FAILED, b"")
 _DROPPED_FAILURE: Final = Outcome(EXPIRED, b"")
 _DROPPED: Final = {
-    _DROPPED_RESULT: Outcome(
-        FAILED, b"applied, but its result was too large to be stored for so long"
-    ),
-    _DROPPED_FAILURE: Outcome(FAILED, b"Refused: This change could not be made."),
+    _DROPPED_RESULT: Outcome(FAILED, encode_lost_result("was too large to be stored for so long")),
+    _DROPPED_FAILURE: Outcome(FAILED, encode_failure(Refused("This change could not be made."))),
 }
 """The empty markers that are stored instead of dropped outcomes, and what a retry gets for each."""
 
@@ -230,7 +232,7 @@ class Sessions(Struct):
                 ):
                     return
                 if outcome.data:
-                    failed = outcome.status == FAILED and not outcome.data.startswith(b"applied")
+                    failed = outcome.status == FAILED and not is_lost_result(outcome.data)
                     session.outcomes[sequence] = _DROPPED_FAILURE if failed else _DROPPED_RESULT
                     self.result_bytes -= len(outcome.data)
 
