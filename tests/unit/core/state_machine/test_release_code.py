@@ -168,6 +168,19 @@ def test_a_fingerprint_covers_what_the_state_uses(
 
 
 @pytest.mark.parametrize(
+    "one, other",
+    [
+        ("def sell(self, *, note): ...", "def sell(self, *, note=None): ..."),
+        ("prices = {**TABLE}", "prices = {None: TABLE}"),
+        ("match 1:\n  case None: ...", "match 1:\n  case False: ..."),
+    ],
+)
+def test_a_fingerprint_tells_none_from_nothing(tmp_path: Path, one: str, other: str) -> None:
+    first, second = ({"generated_shop.py": f"class Shop:\n {body}"} for body in (one, other))
+    assert fingerprint(tmp_path, first) != fingerprint(tmp_path, second)
+
+
+@pytest.mark.parametrize(
     "statement",
     [
         "LIMIT += 1",

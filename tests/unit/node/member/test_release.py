@@ -95,6 +95,19 @@ def test_replacing_text_in_every_file_does_not_rewrite_history(
         assert run(f"shop.py {key} 2") == "12"
 
 
+@pytest.mark.slow
+def test_a_release_copies_nothing_from_a_file_that_git_ignores(tmp_path: Path) -> None:
+    subprocess.run(["git", "init", "--quiet"], cwd=tmp_path, check=True)
+    (tmp_path / "local.py").write_text("PASSWORD = 'secret'")
+    shop = "from local import PASSWORD" + SCRIPT.replace("+= 1", "+= len(PASSWORD)")
+    (tmp_path / "shop.py").write_text(shop)
+    (tmp_path / ".gitignore").write_text("/local.py")
+    assert "local.py, which is git-ignored" in run_in(tmp_path, "-m wraft release shop:Shop")
+    assert not (tmp_path / "_releases").exists()
+    (tmp_path / ".gitignore").write_text("*")
+    assert "made release 1" in run_in(tmp_path, "-m wraft release shop:Shop")
+
+
 def test_coordination_has_its_latest_release() -> None:
     assert releases_of(Coordination).is_released, "run `make app-releases`, and commit the result"
 

@@ -304,6 +304,7 @@ def test_the_fields_are_checked_also_where_no_valid_value_can_be_made_up(tmp_pat
     "option, change, advice",
     [
         ("omit_defaults", {'] = "S"': '] = "L"'}, "the default of Item.size"),
+        ("omit_defaults", {"= []": "= field(default_factory=lambda: [Item('a')])"}, "Item.parts"),
         ("array_like", {"title: str": "note: str\n    title: str"}, "the position of Item.title"),
     ],
 )
@@ -317,6 +318,26 @@ def test_what_is_not_stored_cannot_change(
     assert project.run().startswith("made release 2")
     project.edit(change)
     assert advice in project.refusal()
+
+
+@pytest.mark.parametrize(
+    "use", [{'Literal["S", "L"] = "S"': "Size = Size.S"}, {"item: int,": "item: int, size: Size,"}]
+)
+@pytest.mark.parametrize(
+    "members, is_safe", [("S M L", False), ("L S", False), ("S L XL", True), ("S LARGE", True)]
+)
+def test_a_stored_value_cannot_pass_to_another_member_of_an_enum(
+    tmp_path: Path, use: dict[str, str], members: str, is_safe: bool
+) -> None:
+    project = Project(tmp_path / "store")
+    size = "from enum import Enum\nSize = Enum('Size', 'S L')\n"
+    project.edit({"class Item": f"{size}class Item", **use})
+    project.run()
+    project.edit({"'S L'": repr(members)})
+    if is_safe:
+        assert project.run().startswith("made release 2")
+    else:
+        assert "Size.L was 2 and is now" in project.refusal()
 
 
 def test_a_state_with_its_own_snapshots_gets_releases(tmp_path: Path) -> None:
@@ -410,6 +431,48 @@ def test_a_view_that_changes_the_states_module_is_refused(
     with (project.package / "page.py").open("a") as page:
         page.write(f"import store.state\n{view}\n")
     assert f"store.state.{name} is missing or different" in project.refusal()
+
+
+RULES = """
+class Rules:
+    def __init__(self):
+        self.all, self.itself = [], self
+    def __call__(self, rule):
+        self.all.append(rule)
+RULES = Rules()
+"""
+
+
+@pytest.mark.parametrize(
+    "setup",
+    [
+        f"{RULES}\nresult = RULES(1)",
+        f"{RULES}\n@RULES\ndef tax(): ...",
+        "RULES = {'prices': {'tea': 1}}\nprices = RULES['prices']\nprices['tea'] = 2",
+        "from store.prices import *\nfrom store.report import *",
+    ],
+    ids=["a method", "a decorator", "an alias", "a star import"],
+)
+def test_setup_that_a_copy_would_lack_is_refused(project: Project, setup: str) -> None:
+    (project.package / "prices.py").write_text("def RULES(): return 1")
+    (project.package / "report.py").write_text("__all__ = []\ndef RULES(): return 2")
+    project.edit({"class Item": f"{setup}\nclass Item", '"tea"': "RULES"})
+    assert "store.state.RULES" in project.refusal()
+
+
+def test_tables_that_a_copy_builds_alike_are_accepted(project: Project) -> None:
+    table = (
+        "import enum, logging, threading\nKind = enum.Flag('Kind', 'A B')\n"
+        "TABLE = {Kind.A: [RULES, Item('a'), {Item, 1}, logging.getLogger(), threading.Lock()]}\n"
+        "for row in range(3):\n    TABLE[row] = (lambda: 1, float('nan'), date(2000, 1, 1))\n"
+    )
+    project.edit({"class Shop": f"{RULES}{table}class Shop", '"tea"': "TABLE"})
+    assert project.run().startswith("made release 2")
+
+
+def test_a_state_that_pickles_is_refused(project: Project) -> None:
+    project.edit({"class Item": "import pickle\nclass Item", '"tea"': "pickle.dumps(1).hex()"})
+    assert "store/state.py uses pickle" in project.refusal()
 
 
 def test_a_helper_that_needs_the_view_is_refused(project: Project) -> None:

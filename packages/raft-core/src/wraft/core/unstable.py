@@ -91,6 +91,7 @@ if TYPE_CHECKING:
         release_state,
         restore_releases,
     )
+    from wraft.core._state_machine.code import module_of
     from wraft.core._state_machine.codec import Codec
     from wraft.core._state_machine.conversion import Converter
     from wraft.core._state_machine.copying import copy_of
@@ -139,6 +140,7 @@ else:
         "_releasing": ["ReleaseError"],
         "_releasing.folder": ["discard_releases", "discarded_in", "write_files"],
         "_releasing.release": ["Mode", "check_releasable", "release_state", "restore_releases"],
+        "_state_machine.code": ["module_of"],
         "_state_machine.codec": ["Codec"],
         "_state_machine.conversion": ["Converter"],
         "_state_machine.copying": ["copy_of"],

@@ -80,6 +80,7 @@ def check_migration(releases: Sequence[Loaded], release: Loaded, say: Say) -> No
     earlier = [one for one in reversed(releases) if one.number < number]
     for old in earlier:
         _compare_types(old.state, new)
+        _compare_enums(old.state, new)
         warn: Say = say if old.number == earlier[0].number else lambda _: None
         _check_commands(old, new, warn)
         _warn_of_clients(old, kind, warn)
@@ -158,11 +159,45 @@ def _compare_types(old: Any, new: Any) -> None:
         new_place, new_field = after.get(key, (place, field))
         omits = isinstance(owner, inspect.StructType) and owner.cls.__struct_config__.omit_defaults
         has_moved = is_array(owner) and new_place != place
-        if has_moved or (omits and repr(new_field.default) != repr(field.default)):
+        has_new_default = _omitted_value(field) not in (None, _omitted_value(new_field))
+        if has_moved or (omits and has_new_default):
             raise ReleaseError(
                 f"Stored data relies on the {'position' if has_moved else 'default'} of {key}. "
                 "Undo the change, or rename that class and convert its data in `migrate`"
             )
+
+
+def _omitted_value(field: inspect.Field) -> str | None:
+    """Describe the value that `omit_defaults` does not store. Of factories, it knows only three."""
+    if field.default_factory in (list, dict, set):
+        return "an empty collection"
+    return None if field.default is msgspec.NODEFAULT else repr(field.default)
+
+
+def _compare_enums(old: Any, new: Any) -> None:
+    """Reject a value that has passed from one member to another, as `auto()` lets happen."""
+    before, after = _enums(old), _enums(new)
+    for name in sorted(before.keys() & after.keys()):
+        was, now = before[name], after[name]
+        for member in sorted(was.keys() & now.keys()):
+            is_reused = was[member] in now.values() or now[member] in was.values()
+            if was[member] != now[member] and is_reused:
+                raise ReleaseError(
+                    f"{name}.{member} was {was[member]!r} and is now {now[member]!r}, so stored "
+                    "values would mean another member. Give each member its earlier value "
+                    "explicitly, or rename that class and convert its data in `migrate`"
+                )
+
+
+def _enums(state: Any) -> dict[str, dict[str, object]]:
+    """Return the value of each member of the enums in a State and its commands, by name."""
+    roots = (type(state), types_of_apply(state)[0])
+    return {
+        kind.cls.__name__: {name: member.value for name, member in kind.cls.__members__.items()}
+        for root in roots
+        for kind in types_in(root)
+        if isinstance(kind, inspect.EnumType)
+    }
 
 
 def _fields(root: inspect.Type) -> Iterator[tuple[str, HasFields, int, inspect.Field]]:

@@ -6,8 +6,9 @@ import re
 import sys
 import tempfile
 from collections.abc import Mapping, Sequence
+from decimal import Decimal
 from pathlib import Path
-from types import ModuleType
+from types import FunctionType
 from typing import Any, Final, Literal
 
 from wraft.core._releasing import ReleaseError, Say
@@ -16,6 +17,7 @@ from wraft.core._releasing.migration import Loaded, check_app_name, check_migrat
 from wraft.core._state_machine.code import Code, module_of
 from wraft.core._state_machine.equality import difference
 from wraft.core._state_machine.introspection import serializer_of, types_of_apply
+from wraft.core._state_machine.parts import COLLECTIONS, SIMPLE, has_fields, parts_of
 from wraft.core._state_machine.releases import (
     RELEASES,
     Copy,
@@ -32,6 +34,7 @@ from wraft.core.errors import InvalidState
 _VIEW_IMPORT: Final = re.compile(
     r"^ *(?:from|import) (wraft\.web|wraft import web|js|pyodide|pyscript)\b", re.MULTILINE
 )
+_PICKLE_IMPORT: Final = re.compile(r"^ *(?:from|import) (pickle|cloudpickle|dill)\b", re.MULTILINE)
 _INTROSPECTION: Final = re.compile(
     r"\b(__(doc|file|import|module|package|path)__|getdoc|importlib|pkgutil|sys\.modules)\b"
     r"|__subclasses__|(?<!getLogger\()(?<!\.)__name__(?! == '__main__')"
@@ -163,6 +166,11 @@ def check_releasable(code: Code) -> None:
                 f"The State needs {found[1]} in {path}. Move that code to the view, so that the "
                 "State uses neither wraft.web nor js"
             )
+        if found := _PICKLE_IMPORT.search(text):
+            raise ReleaseError(
+                f"{path} uses {found[1]}, which finds classes by name and would mix those of "
+                "different releases. Encode the data with msgspec or json instead"
+            )
         if found := _INTROSPECTION.search(text):
             raise ReleaseError(
                 f"{path} uses {found[0]}, which would behave differently in the saved copy of the "
@@ -179,31 +187,78 @@ def _check_copy(code: Code, files: Mapping[str, str], home: str) -> None:
 
 
 def _compare_modules(code: Code, copy: Copy) -> None:
-    """Reject a copy that lacks something which other code adds to the State's modules."""
-    for name in map(module_of, sorted(code.files.keys() & copy.read().files.keys())):
+    """Reject a copy that lacks something which other code adds to the State's modules.
+
+    Reading the source cannot find every such statement, for example if it goes through an alias.
+    """
+    names = list(map(module_of, sorted(code.files.keys() & copy.read().files.keys())))
+    for name in names:
         if name not in sys.modules:
             continue
-        ours = _variables(sys.modules[name])
-        saved = _variables(importlib.import_module(f"{copy.package}.{name}"))
+        ours = _Globals(names, "").of(name)
+        saved = _Globals(names, f"{copy.package}.").of(name)
         for key, value in saved.items():
             if ours.get(key, value) != value:
                 raise ReleaseError(
                     f"{name}.{key} is missing or different in the saved copy of the State, which "
-                    "has only the code that the State uses. Define it completely in one statement"
+                    "has only the code that the State uses. Define it completely in one "
+                    "statement, and import it by name"
                 )
 
 
-def _variables(module: ModuleType) -> dict[str, object]:
-    """Return the constants and the sizes of the tables in a module and in its classes."""
-    found = dict(vars(module))
-    for name, value in vars(module).items():
-        if isinstance(value, type) and value.__module__ == module.__name__:
-            found |= {f"{name}.{key}": one for key, one in vars(value).items()}
-    return {
-        key: len(value) if isinstance(value, dict | list | set) else repr(value)
-        for key, value in found.items()
-        if "__" not in key and isinstance(value, dict | list | set | str | int | float | None)
-    }
+class _Globals:
+    """Describes global values, so that equal ones look the same in the original and in a copy.
+
+    ``equality`` cannot compare them, because a copy has its own classes and functions.
+
+    :param modules: the names of the State's modules
+    :param prefix: what precedes those names in this copy
+    """
+
+    def __init__(self, modules: Sequence[str], prefix: str) -> None:
+        self._modules = {prefix + name for name in modules}
+        self._prefix = prefix
+
+    def of(self, name: str) -> dict[str, list[str]]:
+        """Describe the data and the functions in a module and in its classes."""
+        module = importlib.import_module(self._prefix + name)
+        variables = dict(vars(module))
+        for key, value in vars(module).items():
+            if isinstance(value, type) and value.__module__ == module.__name__:
+                variables |= {f"{key}.{inner}": one for inner, one in vars(value).items()}
+        found = {}
+        for key, value in variables.items():
+            if "__" in key:
+                continue
+            if isinstance(value, FunctionType):  # A view may reuse the name of a loop variable.
+                found[f"{key}()"] = self._describe(value)
+            elif isinstance(value, (*SIMPLE, *COLLECTIONS)) or self._is_own(value):
+                found[key] = self._describe(value)
+        return found
+
+    def _is_own(self, value: object) -> bool:
+        return type(value).__module__ in self._modules
+
+    def _describe(self, root: object) -> list[str]:
+        found: list[str] = []
+        seen: set[int] = set()
+        todo = [root]
+        while todo:
+            value = todo.pop()
+            if isinstance(value, type | FunctionType):
+                found.append(f"{value.__module__}.{value.__qualname__}".removeprefix(self._prefix))
+            elif type(value) in SIMPLE or isinstance(value, Decimal):
+                found.append(repr(value))
+            elif isinstance(value, set | frozenset):
+                found += sorted(repr(one) if type(one) in SIMPLE else "" for one in value)
+            elif isinstance(value, tuple) or id(value) not in seen:  # Python may merge tuples.
+                seen.add(id(value))
+                parts = parts_of(value)
+                if self._is_own(value) and not has_fields(type(value)):
+                    parts += getattr(value, "__dict__", {}).values()
+                found.append(f"{len(parts)} parts")
+                todo += parts
+        return found
 
 
 def _load(copy: Copy, title: str) -> Any:

@@ -490,7 +490,7 @@ def _canonical(node: object, main: str) -> str:
     match node:
         case list():
             return f"[{','.join(_canonical(one, main) for one in node)}]"
-        case ast.Constant(value):
+        case ast.Constant(value) | ast.MatchSingleton(value):
             return ascii(value)
         case ast.ImportFrom(module, names, level) if level:
             return f"From({_neutral(module or '', main)},{_canonical(names, main)})"
@@ -503,4 +503,5 @@ def _canonical(node: object, main: str) -> str:
             fields = [(name, one) for name, one in sorted(ast.iter_fields(node)) if one]
             inner = ",".join(f"{name}={_canonical(one, main)}" for name, one in fields)
             return f"{type(node).__name__}({inner})"
-    return ascii(node)
+    # In a list, None is a gap, such as a missing default, and not the constant.
+    return "-" if node is None else ascii(node)

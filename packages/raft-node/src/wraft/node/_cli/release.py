@@ -1,11 +1,20 @@
 """`wraft release` for a State that is given by its name."""
 
+import shutil
+import subprocess
+import sys
 from collections.abc import Sequence
 from pathlib import Path
 
 import click
 
-from wraft.core.unstable import ReleaseError, release_state, restore_releases
+from wraft.core.unstable import (
+    ReleaseError,
+    module_of,
+    release_state,
+    releases_of,
+    restore_releases,
+)
 from wraft.node._errors import UnknownState
 from wraft.node._member.state_loader import load_state
 
@@ -14,7 +23,34 @@ def release(name: str, directories: Sequence[Path], discard: Sequence[str], *, a
     """Release a State, after restoring the code that these data directories have."""
     try:
         state = load_state(name)
+        _check_nothing_private(type(state))
         restore_releases(type(state), directories, discard, print)
         release_state(state, name, print, "amend" if amend else "release")
     except (ReleaseError, UnknownState, OSError) as error:
         raise click.ClickException(str(error)) from error
+
+
+def _check_nothing_private(kind: type) -> None:
+    """A release is committed, so it must not copy values from a file such as local settings."""
+    code = releases_of(kind).code
+    if code is None or _is_ignored_by_git(kind.__module__):  # Then its releases are ignored, too.
+        return
+    for file, text in code.files.items():
+        if text.strip() and _is_ignored_by_git(module_of(file)):
+            raise ReleaseError(
+                f"The State imports {file}, which is git-ignored and must stay private. Move "
+                "what the State needs into a committed file, and pass secrets to a command instead"
+            )
+
+
+def _is_ignored_by_git(module: str) -> bool:
+    file = getattr(sys.modules.get(module), "__file__", None)
+    git = shutil.which("git")
+    if file is None or git is None:
+        return False
+    path = Path(file).resolve()
+    command = [git, "check-ignore", "--quiet", "--", path.name]
+    done = subprocess.run(  # noqa: S603 - only git, and no shell
+        command, cwd=path.parent, capture_output=True, check=False
+    )
+    return done.returncode == 0
