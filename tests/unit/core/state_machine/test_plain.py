@@ -103,6 +103,8 @@ def test_a_plain_value_survives_a_round_trip(data: st.DataObject) -> None:
         (Box[int], Box(1, 2), Box("a")),
         (Row, {"key": 1}, {"note": "a"}),
         (dict[str, int], {"a": 1}, {Word.A: 1}),
+        (Decimal | Any, "1", Decimal(1)),
+        (Annotated[int, Meta(gt=0)] | Literal[-1] | None, None, -1),
         (Any, {"a": [1, None]}, {"a": (1, None)}),
     ],
 )

@@ -7,6 +7,7 @@ check can be prepared once, and then run on a column of values (``parts``).
 """
 
 import re
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from datetime import UTC, date, datetime, time, timedelta
 from decimal import Decimal
@@ -146,9 +147,15 @@ class _Shapes:
         if id(node) not in self._known:
             shape = self._known[id(node)] = {}
             members = members_of(node)
+            if any(isinstance(member, inspect.AnyType) for member in members):
+                shape.update(_ANY)  # msgspec then ignores the other members.
+                return shape
+            kinds = Counter[type]()
             for member in members:
                 for kind, check in self._checks(member):
-                    shape[kind] = _with_constraints(member, check)
+                    kinds[kind] += 1
+                    # msgspec merges members of one class, and applies their constraints to both.
+                    shape[kind] = _with_constraints(member, check) if kinds[kind] == 1 else _doubt
             if shape.keys() - {NoneType} == {float} and len(shape) == len(members):
                 (member,) = (one for one in members if isinstance(one, inspect.FloatType))
                 is_exact = _check_that(lambda value: abs(value) <= _MAX_EXACT_FLOAT)
@@ -156,8 +163,6 @@ class _Shapes:
         return self._known[id(node)]
 
     def _checks(self, node: inspect.Type) -> Iterable[tuple[type, _Check | None]]:
-        if isinstance(node, inspect.AnyType):
-            return _ANY.items()
         if isinstance(node, HasFields):
             return self._record(node)
         if isinstance(node, inspect.DictType):
@@ -224,6 +229,10 @@ def _check_column(values: Iterable[object], shape: _Shape, walk: _Walk | None, d
                 check(batch if len(kinds) == 1 else of_class(kind, batch), walk, depth + 1)
         if walk:
             walk.pace.add(len(batch))
+
+
+def _doubt(_values: list[object], _walk: _Walk | None, _depth: int) -> None:
+    raise _NotPlain
 
 
 def _check_zone(values: list[datetime | time], _walk: _Walk | None, _depth: int) -> None:
