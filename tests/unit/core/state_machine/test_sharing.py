@@ -77,6 +77,24 @@ class Lists(Struct):
         return items
 
 
+@cache
+def split(text: str) -> list[str]:
+    return text.split()
+
+
+class Sentences(Struct):
+    words: list[str] = []
+
+    @command
+    def start(self, context: Context, text: str) -> None:
+        self.words = split(text)
+
+    @command
+    def add(self, context: Context, word: str) -> list[str]:
+        self.words.append(word)
+        return self.words
+
+
 @pytest.fixture(autouse=True)
 def _fresh_globals() -> None:
     for source in SOURCES.values():
@@ -189,11 +207,24 @@ def test_an_item_that_was_added_twice_reaches_no_snapshot(source: str) -> None:
     assert "Lists.lists shares" in str(replica.machine.unstorable)
 
 
+def test_a_cached_value_is_modified_once_after_the_cache_has_grown() -> None:
+    replica = Replica(Sentences(), check_seconds=None)
+    for number in range(9):
+        replica.propose(Sentences.start(str(number)))
+    for number in range(600):  # as queries would
+        split(f"query {number}")
+    replica.propose(Sentences.start("hello"))
+    assert replica.propose(Sentences.add("world")) == ["hello", "world"]
+    replica.machine.snapshot()
+
+
 def test_the_suite_accepts_what_works_on_a_member() -> None:
     check_state(Lists, Lists.add("eggs", "global"), Lists.start("object"), Lists.add("eggs"))
 
 
-@pytest.mark.parametrize("source, error", [("row", "large global"), ("hidden", "lists shares")])
+@pytest.mark.parametrize(
+    "source, error", [("row", "large global"), ("cache", "a cache"), ("hidden", "lists shares")]
+)
 def test_the_suite_rejects_what_a_member_may_miss(source: str, error: str) -> None:
     with pytest.raises(NondeterminismError, match=error):
         check_state(Lists, Lists.start(source))

@@ -64,6 +64,10 @@ class GlobalData:
                 objects = objects + cached
         return objects
 
+    def are_always_counted(self, values: Iterable[object]) -> bool:
+        """Whether none of these is in a large table, or in a cache, which may become one."""
+        return set(map(id, values)) <= set(map(id, self._small))
+
     def search_caches(self, *, with_large: bool) -> list[object]:
         """Find what has been cached since the last call, and return it."""
         new: list[object] = []

@@ -78,7 +78,7 @@ class Sharing:
         _refuse_class_data(state)
         self._on_progress = on_progress
         self.on_unreliable: Callable[[str], None] = _warn
-        """Called if a command stores a row of a large table, which a member may miss."""
+        """Called if a command stores a row of a large table or a cache, which a member may miss."""
         self.error: str | None = None
         """Why the data may be wrong. Removing the shared object does not make it right."""
         self._kind: Any = type(state)
@@ -86,7 +86,7 @@ class Sharing:
         self._states: set[int] = set()
         self._runs = Counter[type]()
         self._storing: dict[type, bool] = {}
-        """The commands that have stored a global, and whether it was in a large table."""
+        """The commands that have stored a global, and whether only sampling finds it."""
         self._has_missed = False
 
     @cached_property
@@ -149,7 +149,7 @@ class Sharing:
                 self._require_separate(unknown, copies)
             if known := [(name, one) for name, one in held if one in self._globals]:
                 self._require_unchanged(known)
-                if self._is_in_large_table(one for _, one in known):
+                if not self._globals.are_always_counted(one for _, one in known):
                     self._has_missed = True
                     self._report_row(f"{known[0][0]} holds")
                 for each in state, *copies:
@@ -196,7 +196,7 @@ class Sharing:
             data.restore(one)
         data.forget_cached(stored.intersection(map(id, cached)))
         self._storing.setdefault(command, False)
-        if self._is_in_large_table(originals):
+        if not data.are_always_counted(originals):
             self._storing[command] = True
             self._report_row(f"{command.__name__} stores")
         return self._overlap(places)
@@ -210,13 +210,10 @@ class Sharing:
                     parts[id(part)] += places[id(one)]
         return any(count > 1 for count in parts.values())
 
-    def _is_in_large_table(self, values: Iterable[object]) -> bool:
-        return not set(map(id, values)) <= set(map(id, self._globals.objects(with_large=False)))
-
     def _report_row(self, subject: str) -> None:
         self.on_unreliable(
-            f"{subject} a mutable part of a large global table, which members notice only slowly "
-            f"and unreliably. {_REMEDY}"
+            f"{subject} a mutable part of a large global table or a cache, which members notice "
+            f"only slowly and unreliably. {_REMEDY}"
         )
 
     def _require_unchanged(self, held: Iterable[tuple[str, object]]) -> None:
