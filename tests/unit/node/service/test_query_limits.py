@@ -8,6 +8,7 @@ import tracemalloc
 from collections.abc import AsyncIterator, Iterator
 from contextlib import suppress
 from itertools import product
+from pathlib import Path
 from typing import Any
 from unittest.mock import Mock
 from uuid import UUID
@@ -16,10 +17,13 @@ import msgspec
 import pytest
 
 from tests.unit.coordination.client.members import member
+from tests.unit.core.cluster import A, B, node_with
+from tests.unit.core.releases import Code, builds_in
 from tests.unit.node.service.serving import serve, slow_down
 from tests.waiting import eventually
 from wraft.core import Context, Node, QueryFailed, command, query
 from wraft.core._state_machine import codec
+from wraft.core.memory import MemoryNetwork
 from wraft.node import Rights
 from wraft.node._member.requests import RunQuery
 from wraft.node._service import messages as m
@@ -224,6 +228,21 @@ async def test_a_query_leaves_the_hosts_signal_handler_and_timer_in_place(server
     finally:
         signal.setitimer(signal.ITIMER_VIRTUAL, 0)
         signal.signal(signal.SIGVTALRM, original)
+
+
+@pytest.mark.real_clock
+@pytest.mark.usefixtures("no_collection")
+async def test_a_migration_does_not_count_towards_a_querys_time(tmp_path: Path) -> None:
+    network = MemoryNetwork()
+    with builds_in(tmp_path) as builds:
+        old = builds.build(Code())
+        new = builds.build(Code(), Code(fields=1, fault="[None for _ in range(10**7)]"))
+        async with node_with(old(), A, network, bootstrap=True), node_with(new(), B, network) as b:
+            await b.propose(new.save("Tea"))
+            served = queries.Queries(b)
+            await b.propose(new.save("Milk"))
+            served._limit = 0.1
+            assert b"Milk" in await served.read(new.find(2))
 
 
 @pytest.mark.parametrize("how", ["query", "watch", "request"])

@@ -21,7 +21,7 @@ from wraft.core import MsgpackDecoder, Query, QueryFailed, RaftError, TooLarge
 from wraft.core.unstable import Codec, ValueChanged, active_state, run_query
 from wraft.node._errors import UnknownQuery
 from wraft.node._service.messages import Ask, digest_of
-from wraft.node._service.time_limit import TimeLimitExceeded, call_with_time_limit
+from wraft.node._service.time_limit import TimeLimitExceeded, call_untimed, call_with_time_limit
 
 if TYPE_CHECKING:  # The CLI imports this module, but should not load the algorithm.
     from wraft.core import Node
@@ -168,8 +168,6 @@ class Queries:
         def run() -> bytes:
             return self._evaluate(get_query(), codec)
 
-        if codec is self.codec and name not in self._active_codec().queries:
-            _ = self._node.state  # Its migration must not count towards the query's time.
         try:
             result = self.limit(name, run)
         except RaftError:
@@ -193,7 +191,7 @@ class Queries:
         name = type(query).__name__
         try:
             if codec is self.codec:
-                result = codec.run(run_query, self._node, query)
+                result = codec.run(run_query, self._node, query, call_untimed)
             else:
                 result = codec.run(query, active_state(self._node))
         except RaftError:

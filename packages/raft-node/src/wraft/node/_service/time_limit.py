@@ -45,6 +45,17 @@ def call_with_time_limit(work: Callable[[], T], seconds: float) -> T:
         signal.setitimer(signal.ITIMER_VIRTUAL, *host_timer)
 
 
+def call_untimed(work: Callable[[], T]) -> T:
+    """Return `work()`, whose time does not count towards the enclosing `call_with_time_limit`."""
+    if not _can_borrow_signal():
+        return work()
+    remaining = signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+    try:
+        return work()
+    finally:
+        signal.setitimer(signal.ITIMER_VIRTUAL, *remaining)
+
+
 def _can_borrow_signal() -> bool:
     return (
         hasattr(signal, "setitimer")
