@@ -20,7 +20,16 @@ from tests.unit.node.member.members import failure, result
 from tests.unit.node.store import Store
 from tests.waiting import eventually
 from tools.harness.repository import ROOT
-from wraft.core import Config, Context, QueryFailed, Refused, TooLarge, command, query
+from wraft.core import (
+    CommandFailed,
+    Config,
+    Context,
+    QueryFailed,
+    Refused,
+    TooLarge,
+    command,
+    query,
+)
 from wraft.core.errors import InvalidState
 from wraft.core.unstable import releases_of
 from wraft.node import Client, ClientRejected, PermissionDenied, Rights
@@ -49,6 +58,10 @@ class Tickets(Struct):
         self.left -= count
         self.buyers.append(context.sender)
         return self.left
+
+    @command
+    def restock(self, context: Context) -> None:
+        raise PermissionDenied("Only the organizer may.")
 
     @query
     def remaining(self) -> int:
@@ -152,6 +165,13 @@ async def test_a_bad_query_fails_alone(
         with pytest.raises(error, match=message):
             await client.read(Tickets.misbehave(how))
         assert await client.propose(Tickets.buy(1)) == 999
+
+
+async def test_a_commands_exception_is_not_mistaken_for_a_missing_right(members: Members) -> None:
+    async with client_of(members) as client:
+        commands: list[Any] = [Tickets.restock(), Tickets.buy(1)]
+        failure, left = await client.propose_many(commands)
+    assert (type(failure), left) == (CommandFailed, 999)
 
 
 async def test_a_read_only_token_changes_nothing(members: Members) -> None:

@@ -112,7 +112,7 @@ class Attacker:
         applied = await self.exchange(m.Propose(first, m.encode(batch)))
         return [
             "denied"
-            if one.status == FAILED and one.data.startswith(b"PermissionDenied: ")
+            if one.status == FAILED and one.data.startswith(m.DENIED)
             else msgspec.msgpack.decode(one.data)
             for one in applied.outcomes
         ]
@@ -183,7 +183,7 @@ async def test_a_token_cannot_use_the_session_of_another() -> None:
             mine = Store.put("jobs/a", "1")
             replay = SessionCommands(name, number, 0, (m.encode(mine),))
             (stolen,) = (await eve.exchange(m.Propose(number, m.encode(replay)))).outcomes
-            assert stolen.data.startswith(b"PermissionDenied")
+            assert stolen.data.startswith(m.DENIED)
             assert await eve.propose(mine, client=name, first_pending=2**62) == ["denied"]
         assert await ann.propose(Store.add("secret")) == 43
 

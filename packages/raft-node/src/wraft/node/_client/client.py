@@ -48,6 +48,7 @@ from wraft.node._client.batches import Batches
 from wraft.node._errors import ClientRejected, NotConnected, PermissionDenied, UnknownQuery
 from wraft.node._service.control_socket import LocalConnector, NotRunning
 from wraft.node._service.messages import (
+    DENIED,
     PAGE_BYTES,
     Answered,
     Answers,
@@ -91,7 +92,6 @@ reconnecting would only add to the load."""
 _MEMBERS_TO_TRY: Final = 5
 _SEARCH_PAUSE: Final = 5.0
 """Seconds after a search for a query has failed before the next one, which delays other calls."""
-_DENIED: Final = f"{PermissionDenied.__name__}: ".encode()
 
 _log = logging.getLogger("wraft.node")
 
@@ -609,8 +609,8 @@ class BlockingClient(Generic[S_co]):
 
 
 def _check_permission(outcome: Outcome) -> None:
-    if outcome.status == FAILED and outcome.data.startswith(_DENIED):
-        raise PermissionDenied(outcome.data.removeprefix(_DENIED).decode(errors="replace"))
+    if outcome.status == FAILED and outcome.data.startswith(DENIED):
+        raise PermissionDenied(outcome.data.removeprefix(DENIED).decode(errors="replace"))
 
 
 def _why_refused(welcome: Welcome, cluster: str, forced_at: int) -> str | None:

@@ -33,6 +33,7 @@ from wraft.node._errors import (
 )
 from wraft.node._service.budget import POLL_INTERVAL, Budget
 from wraft.node._service.messages import (
+    DENIED,
     PAGE_BYTES,
     Answered,
     Answers,
@@ -372,7 +373,7 @@ class ServedClient:
         try:
             self.caller.check_batch(port, request, batch)
         except PermissionDenied as error:
-            outcome = Outcome(FAILED, f"{type(error).__name__}: {error}"[:_MAX_REASON].encode())
+            outcome = Outcome(FAILED, DENIED + str(error)[:_MAX_REASON].encode())
             count = min(len(batch.commands), _MAX_DENIED)
             self.send(Applied(request, (outcome,) * count, port.proposed_at))
             return False

@@ -178,6 +178,9 @@ encode: Final = msgspec.msgpack.Encoder().encode
 decode_from_client: Final = MsgpackDecoder(FromClient).decode
 decode_from_member: Final = MsgpackDecoder(FromMember).decode
 
+DENIED: Final = b"not permitted: "
+"""Begins the outcomes of a batch that a token may not propose. No exception has such a name."""
+
 PAGE_BYTES: Final = 256 * 1024
 """A page leaves room for other messages within `ConnectionSettings.send_limit`."""
 
