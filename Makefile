@@ -171,7 +171,8 @@ flakes: python npm browser relays hosts servers ## find flaky tests by freezing 
 coverage: python ## measure the test coverage of each folder of the core
 	@echo "== Running the tests of the core"
 	@$(BIN)/coverage run --source wraft.core -m pytest -q tests/unit/core tests/scenarios \
-	    tests/unit/coordination/test_{quota,forced_cluster}.py tests/unit/node/client/test_custom_state.py
+	    tests/unit/coordination/test_{quota,forced_cluster}.py tests/unit/node/client/test_custom_state.py \
+	    tests/unit/web/builder/test_releases.py
 	@for folder in packages/raft-core/src/wraft/core/{_[a-z]*/,}; do \
 	    echo "== $$folder"; \
 	    $(BIN)/coverage report --include "$$folder**" --skip-covered --fail-under 98; \

@@ -29,9 +29,9 @@ import pytest
 from msgspec import Struct
 
 from tests.unit.core.state_machine.large import Large
-from wraft.core import Context, Refused, command
+from wraft.core import Context, RaftError, Refused, command
 from wraft.core._determinism import StateChecks
-from wraft.core.errors import CommandFailed, InvalidState, NondeterminismError
+from wraft.core.errors import CommandFailed, InvalidState, NondeterminismError, StateFailed
 from wraft.core.unstable import check_migrate
 from wraft.testing import Replica, check_state
 
@@ -542,7 +542,11 @@ def test_a_command_must_not_use_the_machines_time_zone_database(name: str) -> No
         zoneinfo.reset_tzpath(before)
 
 
-def test_a_restored_snapshot_is_no_change_outside_a_command_but_an_unstorable_value_is() -> None:
+@pytest.mark.parametrize("mirror", [True, False])
+def test_a_restored_snapshot_is_no_change_outside_a_command_but_an_unstorable_value_is(
+    mirror: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(Game, "mirror", mirror, raising=False)
     game = Replica(Game())
     empty = game.machine.snapshot()
     game.propose(Game.sit())
@@ -551,6 +555,36 @@ def test_a_restored_snapshot_is_no_change_outside_a_command_but_an_unstorable_va
     game.state.order.append(object())  # type: ignore[arg-type]  # the mistake
     with pytest.raises(NondeterminismError, match="changed outside a command"):
         game.check_unchanged()
+
+
+def test_a_restore_that_fails_halfway_is_no_change_outside_a_command() -> None:
+    class Picky(Large):
+        def restore(self, data: bytes) -> None:
+            super().restore(data)
+            if self.total == 1:
+                raise ValueError("damaged")
+
+    source, picky = Replica(Picky(), check_seconds=None), Replica(Picky())
+    source.propose(1)
+    with pytest.raises(RaftError, match="damaged"):
+        picky.machine.restore(source.machine.snapshot())
+    picky.check_unchanged()
+
+
+def test_an_interruption_of_a_repeated_command_is_no_nondeterminism() -> None:
+    runs: list[None] = []
+
+    class Interrupted(Struct):
+        rollback: ClassVar[bool] = False
+        mirror: ClassVar[bool] = False
+
+        def apply(self, command: int, context: Context) -> None:
+            runs.append(None)
+            if len(runs) > 1:
+                raise SystemExit
+
+    with pytest.raises(StateFailed, match="SystemExit"):
+        Replica(Interrupted()).propose(1)
 
 
 def test_a_state_with_its_own_snapshot_may_have_caches_and_locks_but_must_restore_it() -> None:
