@@ -13,7 +13,7 @@ from wraft.testing import PROFILES, simulate
 def test_members_that_are_always_overloaded_stay_correct() -> None:
     """Simulated commands take no time, so every entry is made to count as slow."""
     with (
-        patch.object(apply, "SLOW_ENTRY_SECONDS", -1),
+        patch.multiple(apply, SLOW_ENTRY_SECONDS=-1, ORDINARY_SECONDS=-1e-9),
         patch.multiple(throttle, SLOW_ENTRY_SECONDS=-1, _SAMPLE_SECONDS=0, _fitting=lambda *_: 1),
         patch.object(Driver, "_on_rejected", autospec=True, side_effect=Driver._on_rejected) as spy,
     ):

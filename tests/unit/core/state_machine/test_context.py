@@ -280,7 +280,8 @@ def test_a_command_that_raises_changes_nothing(text: str, before: int, restored:
     for _ in range(2):
         with pytest.raises(CommandFailed):
             replica.propose(Diary.cancel(timer, text))
-        assert replica.state.lines == lines
+        # `state` is the mirror, which a failed command never reaches. A snapshot shows the rest.
+        assert replica.state.lines == reopen(replica, 100).state.lines == lines
     replica.advance(2000)
     assert replica.state.lines == [*lines, ("timer", "", 500)]
 
