@@ -1,5 +1,6 @@
 """Scenarios for blocking clients, which need a process of their own. They also run with gevent."""
 
+import atexit
 import os
 import signal
 import socket
@@ -16,6 +17,7 @@ import pytest
 from tests.headless.counter import Counter
 from tests.headless.processes import open_files
 from tests.waiting import wait_until
+from wraft.core.unstable import active_gevent
 from wraft.node import Client, NotConnected
 
 warnings.filterwarnings("ignore", "This process .* is multi-threaded")
@@ -79,6 +81,18 @@ def fork_during_proposals() -> None:
         for each in proposing:
             each.result()
     assert counter.read(Counter.value) == first + len(set(results)) + 5
+
+
+def exit_without_closing() -> None:
+    """A thread that runs greenlets must end before Python does, which could otherwise crash."""
+    client = counter_client()
+
+    @atexit.register
+    def check() -> None:
+        assert client._own_thread is not None
+        assert client._own_thread.is_alive == (active_gevent() is None)
+
+    client.blocking().read(Counter.value)
 
 
 class Interrupted(BaseException):

@@ -98,6 +98,7 @@ def test_gunicorn_applies_each_request_once(
     [
         "fork_during_a_watch",
         "fork_during_proposals",
+        "exit_without_closing",
         "abandoned_watches",
         "failed_first_connection",
     ],

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import atexit
 import logging
 import os
 import threading
@@ -924,6 +925,8 @@ class LoopThread:
         self._error: BaseException | None = None
         self._end: Callable[[], object] | None = None
         if gevent := active_gevent():
+            gevent.get_hub()  # Two threads can deadlock if both import gevent's event loop.
+            atexit.register(self._stop_at_exit)
             # In a greenlet, the event loop would continue in forked processes, and count as running
             # in all other greenlets, where Django would then refuse to use its database.
             gevent.monkey.get_original("_thread", "start_new_thread")(self._run, ())
@@ -951,6 +954,11 @@ class LoopThread:
                 self._end()
         self._ended.wait()
 
+    def _stop_at_exit(self) -> None:
+        """Python can crash if it exits while another thread is inside a greenlet."""
+        if self.is_alive:
+            self.stop()
+
     def _run(self) -> None:
         try:
             asyncio.run(self._main())
@@ -959,10 +967,12 @@ class LoopThread:
                 raise
             self._error = error
         finally:
+            if gevent := active_gevent():
+                # Each thread has a hub, with open files. It is a greenlet, so `stop` must wait.
+                gevent.get_hub().destroy()
+                atexit.unregister(self._stop_at_exit)
             self._ended.set()
             self._entered.set()
-            if gevent := active_gevent():
-                gevent.get_hub().destroy()  # Each thread has one, with open files.
 
     async def _main(self) -> None:
         end = asyncio.Event()
