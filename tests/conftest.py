@@ -69,6 +69,14 @@ def anyio_backend(request: pytest.FixtureRequest) -> Iterator[object]:
 
 
 @pytest.fixture
+def no_collection() -> Iterator[None]:
+    """Keep a signal or the recursion limit from hitting the finalizer of another test's garbage."""
+    gc.disable()
+    yield
+    gc.enable()
+
+
+@pytest.fixture
 def broker(tmp_path: Path) -> Iterator[Mosquitto]:
     """A new MQTT broker, which the test may kill."""
     if PROGRAM is None:

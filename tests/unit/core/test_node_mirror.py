@@ -270,6 +270,7 @@ class Folders(Struct):
         self.root = folder
 
 
+@pytest.mark.usefixtures("no_collection")
 @pytest.mark.parametrize("cycle", ["parent", "dict", "list"])
 async def test_a_value_that_contains_itself_stops_no_member(cycle: str) -> None:
     """Under Pyodide, encoding it would overflow JavaScript's stack."""

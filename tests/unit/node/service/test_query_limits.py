@@ -1,7 +1,6 @@
 """A read-only token cannot turn the ordinary queries of a State against a member."""
 
 import asyncio
-import gc
 import signal
 import sys
 import tracemalloc
@@ -97,14 +96,6 @@ async def server(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Any]:
     monkeypatch.setattr(queries, "MAX_RESULT_BYTES", LIMIT)
     async with member(Library()) as node:
         yield serve(node)
-
-
-@pytest.fixture
-def no_collection() -> Iterator[None]:
-    """Interrupting the finalizer of another test's garbage would be reported as a warning."""
-    gc.disable()
-    yield
-    gc.enable()
 
 
 @pytest.fixture
