@@ -97,12 +97,15 @@ def postgresql() -> Iterator[Postgresql]:
 
 
 def pytest_configure() -> None:
-    """Let Ctrl-C interrupt the programs that tests start.
+    """Let Ctrl-C and a hangup interrupt the programs that tests start.
 
-    A shell lets background processes ignore SIGINT, and their children inherit that.
+    A shell lets background processes ignore SIGINT, as `nohup` does with SIGHUP. Their children
+    inherit that, but not a handler.
     """
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         signal.signal(signal.SIGINT, signal.default_int_handler)
+    if hasattr(signal, "SIGHUP") and signal.getsignal(signal.SIGHUP) is signal.SIG_IGN:
+        signal.signal(signal.SIGHUP, lambda *_: None)
 
 
 @pytest.hookimpl(wrapper=True)
