@@ -163,7 +163,7 @@ def on_forward_reply(raft: RaftState, sender: NodeId, message: ForwardReply) -> 
 def accept_answers(raft: RaftState, answers: Sequence[Answer]) -> None:
     """Accept final answers to proposals, whoever sends them.
 
-    Results are final, and so is the rejection of a command that some members cannot apply. Other
+    Results are final, and so is the rejection of a command that the leader cannot decode. Other
     rejections are ignored, because a duplicate of the ``Forward`` may have been appended. The
     proposer retries and gets the result.
     """
