@@ -151,6 +151,9 @@ class StateStatus(Struct, frozen=True, kw_only=True):
     this is set, the member serves no reads, but still stores entries and votes."""
     missing_release: int = 0
     """The number of the app release that the cluster uses if this member lacks it, otherwise 0."""
+    newer_commands: int = 0
+    """How many pending commands a later release has queued on this member. They stay stored, but
+    are neither proposed nor listed in ``Node.queued`` until the member is updated again."""
     outdated_members: tuple[NodeId, ...] = ()
     """All members known to have stopped applying entries."""
     stuck_entry: Index = 0
@@ -235,6 +238,7 @@ def status_of_member(driver: Driver) -> Status:
             status.state,
             error=driver.health.error,
             missing_release=driver.health.missing_release,
+            newer_commands=driver.queue.newer_commands,
             migration_error=machine.programs.migration_error,
             stuck_entry=blocked.entry if blocked else 0,
             unstorable=machine.unstorable,

@@ -156,7 +156,6 @@ class Driver:
         "_proposals",
         "_pumped",
         "_pumping",
-        "_queue",
         "_reads",
         "_timers",
         "_unreported_write",
@@ -175,6 +174,7 @@ class Driver:
         "machine",
         "operations",
         "peer_headers",
+        "queue",
         "quota",
         "raft",
         "state_copies",
@@ -216,7 +216,7 @@ class Driver:
         self.health = health
         raft.code.release = machine.programs.own.release
         self._proposals = proposals
-        self._queue = queue
+        self.queue = queue
         self.clients = RemoteClients()
         self._log_clock = LogClock(config, raft, machine, health, wall_clock)
         self.quota = QuotaAlarm(raft, machine.quota)
@@ -370,7 +370,7 @@ class Driver:
 
     def propose_queued(self) -> None:
         """Propose what was added to the queue, unless an earlier batch is in flight."""
-        self._inbox.extend(self._queue.take(self.clock(), self.raft))
+        self._inbox.extend(self.queue.take(self.clock(), self.raft))
         self._pump()
 
     def forget(self, *requests: RequestId) -> None:
@@ -595,7 +595,7 @@ class Driver:
         # If this write fails, only a peer can stop the next start.
         incarnation = replace(own_incarnation(raft), superseded=True)
         self._journal.write_incarnation(raft.term, raft.voted_for, incarnation)
-        self._queue.on_superseded()
+        self.queue.on_superseded()
         error = Superseded()
         _log.error("member %s: %s", raft.node_id, error)
         self.halt(error)
@@ -806,7 +806,7 @@ class Driver:
         if len(self.operations):
             self._inbox.extend(self.operations.on_leader(leader, self.clock()))
         self._reads.retry_all()
-        self._inbox.extend(self._queue.retry(self.clock(), self.raft))
+        self._inbox.extend(self.queue.retry(self.clock(), self.raft))
 
     def _carry_out(self, out: Output) -> None:
         if out.sends:
@@ -824,8 +824,8 @@ class Driver:
             self.clients.on_answers(out.answers)
         if out.reads:
             self._reads.on_ready(out.reads)
-        if self._queue.commands:
-            self._inbox += self._queue.take(self._now, self.raft)
+        if self.queue.commands:
+            self._inbox += self.queue.take(self._now, self.raft)
 
     def _apply(self, out: Output) -> None:
         programs = self.machine.programs

@@ -144,6 +144,8 @@ class DurableQueue(Timed):
         """The clients of the stored commands, and that of this incarnation."""
         self.commands: dict[int, QueuedCommand] = {}
         """All commands in order, by their keys in the storage."""
+        self.newer_commands = 0
+        """How many pending commands stay in the storage because a later release added them."""
         self._storage = storage
         self._machine = machine
         self._own = machine.programs.own
@@ -167,6 +169,8 @@ class DurableQueue(Timed):
             self._next_key = key + 1
             try:
                 record = _decode(data)
+                if record.version > self._own.version and record.refusal is None:
+                    self.newer_commands += 1
                 self.commands[key] = self._read(key, record)
             except (UnsupportedVersion, msgspec.DecodeError) as error:
                 # Leave it in the storage, because a newer program can propose it.

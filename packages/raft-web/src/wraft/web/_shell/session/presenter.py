@@ -225,7 +225,7 @@ class Presenter:
         facts = self._facts()
         if self.keeping is not None and facts.has_pending and not document.is_hidden():
             self.keeping.placement.poll(status)
-        if facts.old_link_lacks_release:
+        if facts.old_link_lacks_release or status.state.newer_commands:
             document.request_update(lacks_release=True)
         elif facts.is_outdated:
             document.request_update(lacks_release=facts.lacks_release)

@@ -140,6 +140,8 @@ def _impaired(status: Status, reach: _Reach, *, is_slow: bool) -> Iterator[Savin
     is_handed_over = reach.on_servers and status.configuration.settled
     if any(map(is_keeper, status.configuration.outgoing + status.voters)) and not is_handed_over:
         yield Saving(Level.FRAGILE, "Saving on the server…", "Keep this page open.")
+    if status.state.newer_commands:
+        yield Saving(Level.FRAGILE, "Some changes wait here.", "They need an update.")
     if reach.lacks_servers:
         yield _Saved(Level.FRAGILE, "Saved via another device.", "The server is not connected.")
     if reach.missing > 0:  # It reaches the majority only through its leader.

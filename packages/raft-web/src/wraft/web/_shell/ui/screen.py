@@ -292,6 +292,9 @@ def _reminders(facts: Facts) -> Iterator[Banner]:
     if is_usable and facts.old_link_lacks_release:
         text = "Changes under your old link need another version of this page."
         yield Banner("old-link-outdated", f"{text} {_UPDATE_ADVICE[facts.update]}")
+    if is_usable and facts.status.state.newer_commands and not facts.is_outdated:
+        text = "Some of your changes need another version of this page."
+        yield Banner("newer-changes", f"{text} {_UPDATE_ADVICE[facts.update]}")
     if is_usable and facts.awaits_keepers:
         text = "The server has not followed the new link yet. Keep this page open."
         yield Banner("old-link-open", text)
