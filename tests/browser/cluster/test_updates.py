@@ -311,6 +311,34 @@ def test_a_page_whose_migrate_fails_says_so_and_gets_the_corrected_release(world
 
 
 @pytest.mark.nightly
+def test_a_pending_change_waits_visibly_while_the_site_is_rolled_back(world: World) -> None:
+    host = world.host()
+    ann = host.devices[0]
+    world.versions.site(2)
+    world.begin(ann)
+    world.keeper.process.kill()
+    host.deploy(2)
+    ann.reload()
+    ann.shows(2, *LIST)
+    ann.save("Taxi")
+
+    host.deploy(1)
+    ann.reload()
+    ann.shows(1, *LIST)
+    world.restore_keeper()
+    ann.page.set_viewport_size({"width": 390, "height": 760})
+    expect(ann.by_id("saving")).to_contain_text("Some changes wait here.")
+    expect(ann.by_id("newer-changes")).to_contain_text("They stay on this device.")
+    ann.picture("rolled-back")
+
+    host.deploy(2)
+    ann.page.evaluate(CHECK_NOW)
+    ann.by_id("use-update").click()  # A tab takes the same step automatically only once.
+    ann.shows(2, *LIST, "4 Taxi")
+    expect(ann.by_id("saving")).to_contain_text("Saved on a server.")
+
+
+@pytest.mark.nightly
 def test_without_a_service_worker_servers_that_disagree_cause_no_loop(world: World) -> None:
     host = world.host()
     ann, bob, *_ = host.devices

@@ -136,6 +136,8 @@ def test_a_command_of_a_later_version_waits_while_the_program_is_rolled_back() -
     rig = queue_of(NewTill, NewTill.pay(5))
     rig.machine = machine_of(Till, active=Till)
     assert rig.restart() == []
+    assert rig.queue.newer_commands == 1
     rig.machine = machine_of(NewTill, active=NewTill)
     rig.apply(*rig.restart())
     assert rig.machine.state == NewTill(5)
+    assert rig.queue.newer_commands == 0

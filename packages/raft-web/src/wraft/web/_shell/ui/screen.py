@@ -292,7 +292,7 @@ def _reminders(facts: Facts) -> Iterator[Banner]:
     if is_usable and facts.old_link_lacks_release:
         text = "Changes under your old link need another version of this page."
         yield Banner("old-link-outdated", f"{text} {_UPDATE_ADVICE[facts.update]}")
-    if is_usable and facts.status.state.newer_commands and not facts.is_outdated:
+    if facts.status.state.newer_commands and not facts.is_outdated:
         text = "Some of your changes need another version of this page."
         yield Banner("newer-changes", f"{text} {_UPDATE_ADVICE[facts.update]}")
     if is_usable and facts.awaits_keepers:
@@ -336,9 +336,10 @@ def _replaced_notice(facts: Facts) -> str:
     noun = facts.noun
     if facts.replacement is None:
         return ""
+    has_pending = facts.has_pending or facts.status.state.newer_commands > 0
     if facts.replacement == "moved":
         notice = f"This is the old link. The {noun} continues under a new one."
-        if facts.has_pending:
+        if has_pending:
             notice += " Everybody who has that will see your pending changes."
         return notice
     if facts.replacement == "moving" and facts.link_error:
@@ -348,7 +349,7 @@ def _replaced_notice(facts: Facts) -> str:
     if facts.has_newer_link:
         return f"This is the old link. {_NEWER_LINK.format(noun=noun)}"
     who = facts.replaced_by or "Somebody"
-    pending = " Open it in this browser to add your pending changes." if facts.has_pending else ""
+    pending = " Open it in this browser to add your pending changes." if has_pending else ""
     return f"{who} made a new link for this {noun}. Ask for it.{pending}"
 
 
