@@ -55,9 +55,16 @@ def test_a_member_has_the_data_when_it_has_applied_the_entry_that_added_it() -> 
             {"voters": ("a",), "outgoing": ("@k",), "connected": ("@k",)},
             {"searched": 4},
             "Nobody who has this list is here.",
-            False,
+            True,
         ),
         ({"voters": ("@k",), "connected": ("@k",)}, {"searched": 4}, "from the server", False),
+        ({"connected": ("@k",), "in_cluster": ("@k",)}, {"searched": 4}, "from the server", False),
+        (
+            {"connected": ("@k",), "in_cluster": ("@k",), "incomplete_keepers": ("@k",)},
+            {"searched": 4, "is_kept": True},
+            "The server does not have this list.",
+            True,
+        ),
         ({}, {"searched": 4}, "Nobody who has this list is here.", True),
         (
             {"connected": ("b",)},

@@ -114,6 +114,8 @@ class PeersStatus(Struct, frozen=True, kw_only=True):
     """Connected peers with an incompatible version, and a message on which member to update."""
     in_cluster: tuple[NodeId, ...] = ()
     """While this member has no cluster: the connected peers that do, whose leader it waits for."""
+    incomplete_keepers: tuple[NodeId, ...] = ()
+    """The keepers in ``in_cluster`` whose copy is unusable until a member finishes storing it."""
     other_clusters: dict[NodeId, OtherCluster] = {}
     """Connected peers that belong to a different cluster, with a summary of it. The two clusters
     ignore each other. To resolve this, stop the members of one and rejoin them with empty
@@ -262,6 +264,7 @@ def status_of(raft: Raft, error: str | None) -> Status:
     unused = set(raft.keepers.connected) - configuration.members if configuration.voters else set()
     recovering_members = known_recovering(raft)
     lagging = lagging_members(raft)
+    in_cluster = peers_in_cluster(raft)
     return Status(
         node_id=raft.node_id,
         role=_role(raft),
@@ -293,7 +296,8 @@ def status_of(raft: Raft, error: str | None) -> Status:
             awaits_voters=awaits_voters(raft),
         ),
         peers=PeersStatus(
-            in_cluster=peers_in_cluster(raft),
+            in_cluster=in_cluster,
+            incomplete_keepers=tuple(sorted(raft.keepers.exhausted.intersection(in_cluster))),
             voter_priorities={
                 one: priority_of(raft, one) for one in sorted({raft.node_id, *raft.headers})
             },

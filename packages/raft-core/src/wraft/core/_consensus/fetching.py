@@ -60,6 +60,7 @@ def on_peers_changed(raft: RaftState) -> None:
     raft.keepers.connected = tuple(sorted(filter(is_keeper, raft.connected)))
     for gone in raft.keepers.downloads.keys() - raft.connected:
         del raft.keepers.downloads[gone]
+    raft.keepers.exhausted &= raft.connected
     new = tuple(keeper for keeper in raft.keepers.connected if keeper not in earlier)
     # With no other keeper to choose from, asking for entries immediately saves a round trip.
     is_only_source = len(new) == 1 and raft.configuration.all_voters <= set(new)
@@ -281,8 +282,12 @@ def _on_unnamed_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> Non
 
     Each keeper has its own download, so one that stalls delays no other.
     """
-    if raft.leader is not None or not _is_ahead(raft, reply):
+    if raft.leader is not None:
         return
+    if not _is_ahead(raft, reply):
+        raft.keepers.exhausted.add(keeper)
+        return
+    raft.keepers.exhausted.discard(keeper)
     downloads, committed = raft.keepers.downloads, raft.commit_index
     download, header = downloads.get(keeper), raft.headers.get(keeper, NO_HEADER)
     if download is None or (download.commit_index, download.header) != (committed, header):
@@ -302,6 +307,8 @@ def _on_unnamed_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> Non
             _on_voter_reply(raft, keeper, reply)  # It already answers the new poll.
     elif (reply.last_term, reply.last_index) > end:
         raft.send((keeper,), _next_request(raft, download))
+    else:
+        raft.keepers.exhausted.add(keeper)
 
 
 def _next_request(raft: RaftState, download: Download) -> FetchLog:

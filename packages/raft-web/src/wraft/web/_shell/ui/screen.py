@@ -241,7 +241,7 @@ def _delays(facts: Facts) -> Iterator[Banner]:
         return
     if (text := facts.connection_error) and status.leader is None:
         yield Banner("connection-error", text, {}, "transient", links_to_check=not facts.is_offline)
-    elif facts.is_borrowed and not (status.voters or status.peers.in_cluster or facts.replacement):
+    elif facts.is_borrowed and _lacks_source(status) and not facts.replacement:
         text = _ONLY_BORROWED.format(noun=facts.noun)
         yield Banner("only-borrowed", text, {"save-borrowed": "Save as a file"}, "calm")
     if facts.should_recover and status.state.stuck_entry:
@@ -433,11 +433,9 @@ def _opening(facts: Facts) -> Opening:
     request = "Ask the sender to open it while you keep this page open, or to send its newest link."
     if facts.has_keepers and not facts.is_kept:
         request = "Ask the sender to open it, and to tap “Invite” for a link that always works."
-    # The server has a copy, but no majority: its creator left while handing over the vote.
-    needs_device = not all(map(is_keeper, (*status.voters, *status.configuration.outgoing)))
-    if is_stuck and needs_device and all(map(is_keeper, status.connected)):
-        return Opening(nobody, may_last=True, request=request)
-    if status.peers.in_cluster or (status.voters and status.connected):
+    if is_stuck and status.voters and _lacks_source(status):
+        return Opening(nobody, may_last=True, needs_sender=True, request=request)
+    if status.connected and (status.voters or not _lacks_source(status)):
         source = "the server" if any(map(is_keeper, status.connected)) else "another device"
         return Opening(f"Getting the {noun} from {source}…", may_last=is_stuck)
     if facts.connection_error and not status.connected:
@@ -457,6 +455,20 @@ def _opening(facts: Facts) -> Opening:
     if others := facts.peers.count("connected"):
         message += " One more device waits." if others == 1 else f" {others} more devices wait."
     return Opening(message, may_last=True, needs_sender=True, request=request)
+
+
+def _lacks_source(status: Status) -> bool:
+    """Whether a newcomer cannot get its own copy until another device returns.
+
+    A keeper is no help if the creator left while storing the copy or handing over the vote.
+    """
+    if not status.voters:
+        return set(status.peers.in_cluster) <= set(status.peers.incomplete_keepers)
+    voters = {*status.voters, *status.configuration.outgoing}
+    if status.leader in status.connected or all(map(is_keeper, voters)):
+        return False
+    connected_members = voters.union(status.learners).intersection(status.connected)
+    return all(map(is_keeper, connected_members))
 
 
 # --- members that catch up after amnesia ----------------------------------------------------------
