@@ -47,6 +47,8 @@ def test_a_result_matches_the_state_and_names_the_browser(page: Page) -> None:
     assert result["environment"]["browser"] == page.evaluate("navigator.userAgent")
     assert result["environment"]["durability"] == "browser"
     assert {"wraft-bench", "wraft-core", "msgspec"} <= result["environment"]["versions"].keys()
+    fetched = page.evaluate("performance.getEntriesByType('resource').map((one) => one.name)")
+    assert [url for url in fetched if url.endswith(".zip")] == [], "the build left out a module"
 
 
 def test_a_run_can_be_stopped_and_an_invalid_or_second_one_is_refused(page: Page) -> None:

@@ -52,6 +52,10 @@ _ALWAYS: Final = (
 )
 """Modules that Python imports lazily, for tracebacks, warnings, dates, codecs and fingerprints."""
 
+_IMPORTS_METADATA: Final = re.compile(r"\bimportlib(\.| import )metadata\b")
+_READ_METADATA: Final = "import importlib.metadata; importlib.metadata.version('msgspec')"
+"""`importlib.metadata` imports its parser only when it is first used."""
+
 _NAME_AND_VERSION: Final = re.compile(rb"^(?:Name|Version): .*\n", re.MULTILINE)
 
 _KEPT: Final = 24
@@ -136,6 +140,8 @@ def imports_of(wheel: Path) -> list[str]:
                 found |= {f"from {node.module} import {one.name}" for one in node.names}
             elif isinstance(node, ast.Call):
                 found |= {f"import {name}" for name in _imported_by(node) if name not in own}
+    if any(map(_IMPORTS_METADATA.search, found)):
+        found.add(_READ_METADATA)
     return sorted(found)
 
 
