@@ -241,7 +241,7 @@ def _delays(facts: Facts) -> Iterator[Banner]:
         return
     if (text := facts.connection_error) and status.leader is None:
         yield Banner("connection-error", text, {}, "transient", links_to_check=not facts.is_offline)
-    elif facts.is_borrowed and _lacks_source(status) and not facts.replacement:
+    elif _is_preview(facts) and _lacks_source(status) and not facts.replacement:
         text = _ONLY_BORROWED.format(noun=facts.noun)
         yield Banner("only-borrowed", text, {"save-borrowed": "Save as a file"}, "calm")
     if facts.should_recover and status.state.stuck_entry:
@@ -254,6 +254,20 @@ def _delays(facts: Facts) -> Iterator[Banner]:
     ):
         text = f"{who} may have missed the newest changes, and is getting them from the others now."
         yield Banner("catching-up", text, kind="calm")
+
+
+def _is_preview(facts: Facts) -> bool:
+    """Whether the page shows data of a cluster that has not admitted this device yet.
+
+    The data is either borrowed, or comes from a keeper whose log ends in an unfinished handover.
+    """
+    if facts.is_borrowed:
+        return True
+    status = facts.status
+    outgoing = status.configuration.outgoing
+    is_handing_over = bool(outgoing) and any(map(is_keeper, status.voters))
+    is_member = status.node_id in {*outgoing, *status.voters, *status.learners}
+    return facts.has_app and is_handing_over and not is_member
 
 
 def _paused(facts: Facts) -> Banner:
