@@ -12,12 +12,15 @@ import shlex
 import struct
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeVar
 
 from wraft.node._data_directory import APPLYING
+from wraft.node._errors import ExitCode, RequestFailed
+
+T = TypeVar("T")
 
 STUCK_AFTER: Final = 1.0
 """Seconds in one command after which its entry counts as stuck. It is only reported."""
@@ -36,16 +39,37 @@ def skip_advice(index: int, directory: str | Path = "DIRECTORY") -> str:
     )
 
 
-def describe_unfinished(index: int) -> str:
-    """Describe what `unfinished_entry` has found."""
-    return f"Entry {index} is not applied: the process hangs in State.apply, or exited there."
+class StuckEntry(RequestFailed):
+    """The member hung or crashed while applying an entry."""
+
+    def __init__(self, index: int, directory: Path) -> None:
+        self.problem = (
+            f"Entry {index} is not applied: the process hangs in State.apply, or exited there."
+        )
+        self.advice = skip_advice(index, directory)
+        super().__init__(ExitCode.NOT_RUNNING, "StuckEntry", f"{self.problem} {self.advice}")
 
 
-def unfinished_entry(directory: Path) -> int:
-    """Return the index of the entry that this directory's member is stuck on, or 0.
+def call_between_entries(directory: Path, request: Callable[[], T]) -> T:
+    """Make a read-only request when this directory's member is not applying an entry.
 
-    If the member is applying a backlog, this waits until it pauses and can answer a request.
+    The member may begin another long entry before it sees the request. The request is then
+    repeated, but only once, so that a member that is always overloaded is reported as such.
+
+    :raises StuckEntry: the member does not finish its entry
+    :raises RequestFailed: the request failed
     """
+    progress = _wait_for_pause(directory)
+    try:
+        return request()
+    except RequestFailed as error:
+        if error.error != "NoAnswer" or _read(directory) == progress:
+            raise
+    _wait_for_pause(directory)
+    return request()
+
+
+def _wait_for_pause(directory: Path) -> tuple[int, int]:
     progress = _read(directory)
     end = time.monotonic() + STUCK_AFTER
     while progress[0] and time.monotonic() < end:
@@ -53,7 +77,9 @@ def unfinished_entry(directory: Path) -> int:
         before, progress = progress, _read(directory)
         if progress != before:
             end = time.monotonic() + STUCK_AFTER
-    return progress[0]
+    if progress[0]:
+        raise StuckEntry(progress[0], directory)
+    return progress
 
 
 def _read(directory: Path) -> tuple[int, int]:

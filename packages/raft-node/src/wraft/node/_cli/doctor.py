@@ -1,6 +1,7 @@
 """`wraft doctor` diagnoses problems and suggests fixes."""
 
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -26,7 +27,7 @@ from wraft.node._errors import WAITING_FOR_DISK, ExitCode, RequestFailed
 from wraft.node._member.network import Network
 from wraft.node._member.requests import GetStatus
 from wraft.node._service.control_socket import LocalConnector
-from wraft.node._stuck_entry import describe_unfinished, skip_advice, unfinished_entry
+from wraft.node._stuck_entry import StuckEntry, call_between_entries
 from wraft.transport.webrtc.unstable import address_with_token
 
 
@@ -81,11 +82,12 @@ def examine_member(directory: Path) -> Iterator[Finding]:
 
     :raises RequestFailed: there is none, or it does not respond (`ExitCode.NOT_RUNNING`)
     """
-    if index := unfinished_entry(directory):
-        yield Finding("entry", describe_unfinished(index), skip_advice(index, directory))
-        return
+    request = partial(call_member, LocalConnector(directory), GetStatus())
     try:
-        report = call_member(LocalConnector(directory), GetStatus())
+        report = call_between_entries(directory, request)
+    except StuckEntry as stuck:
+        yield Finding("entry", stuck.problem, stuck.advice)
+        return
     except RequestFailed as error:
         if error.error == WAITING_FOR_DISK:
             yield Finding("member", f"{error}.".capitalize(), "Make sure that the disk has space.")

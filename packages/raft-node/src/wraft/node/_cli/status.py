@@ -2,7 +2,7 @@
 
 import time
 from collections.abc import Iterator
-from pathlib import Path
+from functools import partial
 from typing import Final
 
 import click
@@ -27,7 +27,7 @@ from wraft.node._errors import ExitCode, RequestFailed
 from wraft.node._member.network import describe_keeper
 from wraft.node._member.requests import GetStatus, Report
 from wraft.node._service.control_socket import LocalConnector
-from wraft.node._stuck_entry import describe_unfinished, skip_advice, unfinished_entry
+from wraft.node._stuck_entry import call_between_entries
 from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 
 _POLL_INTERVAL: Final = 0.1
@@ -44,21 +44,16 @@ def status(options: Options) -> ExitCode:
     still accepts writes, and with 5 if writes are blocked.
     """
     member = find_member(options)
+    request = partial(call_member, member, GetStatus())
     if isinstance(member, LocalConnector):
-        _require_answering(data_directory(options))
-    report = call_member(member, GetStatus())
+        report = call_between_entries(data_directory(options), request)
+    else:
+        report = request()
     if options.json:
         write_json(report)
     else:
         write_line(format_report(report))
     return _exit_code(report)
-
-
-def _require_answering(directory: Path) -> None:
-    """:raises RequestFailed: the member hung or crashed while applying an entry"""
-    if index := unfinished_entry(directory):
-        message = f"{describe_unfinished(index)} {skip_advice(index, directory)}"
-        raise RequestFailed(ExitCode.NOT_RUNNING, "StuckEntry", message)
 
 
 def _exit_code(report: Report) -> ExitCode:
