@@ -46,7 +46,10 @@ class StuckEntry(RequestFailed):
         self.problem = (
             f"Entry {index} is not applied: the process hangs in State.apply, or exited there."
         )
-        self.advice = skip_advice(index, directory)
+        self.advice = (
+            "A command that is only slow looks the same, so check again before you do the "
+            f"following. {skip_advice(index, directory)}"
+        )
         super().__init__(ExitCode.NOT_RUNNING, "StuckEntry", f"{self.problem} {self.advice}")
 
 
