@@ -45,10 +45,13 @@ def elements(node: Any) -> list[h.Element]:
     return [one for child in node for one in elements(child)] if isinstance(node, list) else []
 
 
-def rows(page: Page) -> list[h.Element]:
+def draw(page: Page) -> list[h.Element]:
     assert app.view is not None
-    shown = elements(h.div(app.view(page.room.optimistic_state, page.room)))
-    return [one for one in shown if one.tag == "li" and one.key]
+    return elements(h.div(app.view(page.room.optimistic_state, page.room)))
+
+
+def rows(page: Page) -> list[h.Element]:
+    return [one for one in draw(page) if one.tag == "li" and one.key]
 
 
 def items(page: Page) -> str:
@@ -243,6 +246,34 @@ def test_deleting_offline_spares_a_newer_text(ann: Page, ben: Page, undoes: bool
     assert items(ann) == items(ben) == "X B+ C"
 
 
+@pytest.mark.parametrize("control", ["destroy", "clear-completed", "toggle-all"])
+def test_a_click_spares_changes_that_have_arrived_but_are_not_drawn_yet(
+    ann: Page, ben: Page, control: str
+) -> None:
+    target = next(one for one in draw(ann) if one.attributes.get("class") == control)
+    edit(ben, "A", "X")
+    edit(ben, "B", "Y")
+    ben.click("Completed: C")
+    add(ben, "D")
+
+    async def click() -> None:
+        if control == "toggle-all":
+            target.handlers["change"](completed=True)
+        else:
+            target.handlers["click"]()
+
+    asyncio.run(click())
+    assert items(ann) == items(ben) == "X Y+ C+ D"
+    assert "Undo" not in ann.text
+
+
+def test_emptying_a_title_spares_a_text_that_arrived_during_the_edit(ann: Page, ben: Page) -> None:
+    begin_edit(ann, "A", "")
+    edit(ben, "A", "X")
+    ann.press("New text for: A", "Enter")
+    assert items(ann) == items(ben) == "X B+ C"
+
+
 def test_actions_are_undone_in_reverse_and_spare_the_changes_of_others(
     visit: Visit[TodoState], ann: Page, ben: Page
 ) -> None:
@@ -282,7 +313,9 @@ def test_a_long_list_is_tidied_and_restored_with_few_commands_that_fit(
     room = ann.room
 
     async def tidy() -> None:
+        draw(ann)
         actions.mark_all(room, completed=True)
+        draw(ann)
         actions.clear_completed(room)
         assert room.optimistic_state.todos == {}
         actions.undo(room)

@@ -47,6 +47,7 @@ class Window:
     edit: Edit | None = None
     undo: list[Undo] = field(default_factory=list)  # the latest last
     shows_all: bool = False  # even the earlier items of a very long list
+    seen: dict[str, Todo] = field(default_factory=dict)  # the whole list, as of the last redraw
     shown: dict[str, Todo] = field(default_factory=dict)  # the items that have a row
     rows: list[h.Element] = field(default_factory=list)
     dragging: bool = False  # `rows` stay as they are, because SortableJS moves their nodes
@@ -124,14 +125,13 @@ def save_edit(room: Room[TodoState]) -> None:
             room.do.retitle(id, title, old)
             _offer_undo(room, f"Changed “{old}”.", [TodoState.retitle(id, old, title)])
         else:
-            remove(room, id)
+            remove(room, id, old)
     window.edit = None  # Last, so that the text stays if the change cannot be queued.
 
 
 def mark_all(room: Room[TodoState], completed: bool) -> None:
     """Mark the items that this window has as completed or active, and offer to undo that."""
-    todos = room.optimistic_state.todos
-    seen = {id: todo for id, todo in todos.items() if todo.completed != completed}
+    seen = {id: todo for id, todo in _seen_items(room).items() if todo.completed != completed}
     marked = {id: Todo(todo.title, completed) for id, todo in seen.items()}
     for batch in batches(seen):
         room.do.mark_all(batch, completed)
@@ -140,19 +140,26 @@ def mark_all(room: Room[TodoState], completed: bool) -> None:
     _offer_undo(room, text, commands)
 
 
-def remove(room: Room[TodoState], id: str) -> None:
-    """Remove an item, and offer to restore it."""
-    todos = room.optimistic_state.todos
-    _offer_to_restore(room, {id: todos[id]} if id in todos else {})
-    room.do.remove(id, todos[id].title if id in todos else None)
+def remove(room: Room[TodoState], id: str, title: str) -> None:
+    """Remove an item if it still has the title that the user saw, and offer to restore it."""
+    todo = room.optimistic_state.todos.get(id)
+    if todo is not None and todo.title == title:
+        _offer_to_restore(room, {id: todo})
+    room.do.remove(id, title)
 
 
 def clear_completed(room: Room[TodoState]) -> None:
     """Remove the completed items that this window has, and offer to restore them."""
-    seen = {id: todo for id, todo in room.optimistic_state.todos.items() if todo.completed}
+    seen = {id: todo for id, todo in _seen_items(room).items() if todo.completed}
     _offer_to_restore(room, seen)
     for batch in batches(seen):
         room.do.remove_all(batch)
+
+
+def _seen_items(room: Room[TodoState]) -> dict[str, Todo]:
+    """Return the items, except those that others have added or changed since the last redraw."""
+    seen = room.local(Window).seen
+    return {id: todo for id, todo in room.optimistic_state.todos.items() if seen.get(id) == todo}
 
 
 def batches(todos: dict[str, Todo]) -> Iterator[dict[str, Todo]]:

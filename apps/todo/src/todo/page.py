@@ -28,6 +28,7 @@ def view(state: TodoState, room: Room[TodoState]) -> h.Child:
     active = len(state.todos) - completed
     chosen = filtered(todos, notes, room)
     if not window.dragging:
+        window.seen = dict(state.todos)
         window.shown = visible(chosen, notes, window)
         window.rows = rows(notes, room)
     room.set_title(state.name, (todo.title for todo in todos.values()))
@@ -182,7 +183,7 @@ def row(  # noqa: PLR0917  (keywords would slow down a long list)
     """One item. It has a note while it is unsaved, and a field while the user edits it."""
     failed = note is not None and bool(note.error)
     edit = partial(actions.begin_edit, room, id)
-    remove = partial(actions.remove, room, id)
+    remove = partial(actions.remove, room, id, todo.title)
     up, down = partial(actions.move, room, id, -1), partial(actions.move, room, id, 1)
     toggle = h.input(
         class_="toggle",
