@@ -163,6 +163,19 @@ def test_of_two_edits_none_is_lost(ann: Page, ben: Page, choice: str, title: str
     assert items(ann) == items(ben) == f"{title} B+ C"
 
 
+def test_keeping_mine_asks_again_if_their_text_has_changed_since(ann: Page, ben: Page) -> None:
+    begin_edit(ann, "A", "mine")
+    edit(ben, "A", "X")
+    ann.press("New text for: A", "Enter")
+    ann.go_offline()
+    ann.click("Keep mine")
+    edit(ben, "X", "Y")
+    ann.go_online()
+    assert (items(ann), items(ben)) == ("mine! B+ C", "Y B+ C")
+    ann.click("Keep mine")
+    assert items(ann) == items(ben) == "mine B+ C"
+
+
 def test_an_edit_without_a_change_does_not_revert_that_of_another(ann: Page, ben: Page) -> None:
     begin_edit(ann, "A", "A")
     edit(ben, "A", "theirs")

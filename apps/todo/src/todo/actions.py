@@ -118,7 +118,7 @@ def save_edit(room: Room[TodoState]) -> None:
     if title != old:
         if unsaved.refused_changes(room, id):
             if title:
-                unsaved.retry(room, id, title)
+                retry(room, id, title)
             else:
                 unsaved.forget(room, id)
         elif title:
@@ -127,6 +127,12 @@ def save_edit(room: Room[TodoState]) -> None:
         else:
             remove(room, id, old)
     window.edit = None  # Last, so that the text stays if the change cannot be queued.
+
+
+def retry(room: Room[TodoState], id: str, title: str) -> None:
+    """Resend a refused text. It may replace only the title that the user has seen."""
+    seen = room.local(Window).seen.get(id)
+    unsaved.retry(room, id, title, old=seen.title if seen else "")
 
 
 def mark_all(room: Room[TodoState], completed: bool) -> None:

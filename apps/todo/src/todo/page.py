@@ -224,7 +224,7 @@ def remark(room: Room[TodoState], id: str, todo: Todo, note: Note) -> h.Child:
     retry, discard = ("Keep mine", "Keep theirs") if note.conflict else ("Try again", "Discard")
     return (
         h.span(note.error),
-        button(retry, class_="retry", on_click=partial(unsaved.retry, room, id, todo.title)),
+        button(retry, class_="retry", on_click=partial(actions.retry, room, id, todo.title)),
         button(discard, class_="discard", on_click=partial(unsaved.forget, room, id)),
     )
 

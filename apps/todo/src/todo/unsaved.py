@@ -73,12 +73,12 @@ def forget(room: Room[TodoState], id: str) -> bool:
     return bool(refused)
 
 
-def retry(room: Room[TodoState], id: str, title: str) -> None:
-    """Send a text instead of the refused ones, adding the item if the list lacks it."""
+def retry(room: Room[TodoState], id: str, title: str, old: str) -> None:
+    """Send a text instead of the refused ones. It replaces `old`, or adds a missing item."""
     is_new = any(isinstance(one.command, _ADD) for one in refused_changes(room, id))
     forget(room, id)
     if id in room.optimistic_state.todos:
-        room.do.retitle(id, title)
+        room.do.retitle(id, title, old)
     elif is_new:
         room.do.add(title, id)
     else:  # With the old id, this would do nothing if somebody restored the item first.
