@@ -6,6 +6,7 @@ import signal
 import socket
 import subprocess
 import sys
+import time
 from contextlib import suppress
 from pathlib import Path
 
@@ -22,6 +23,16 @@ def own_address() -> str:
         except OSError:
             sys.exit("Cannot detect this machine's address. Pass it: make lan ADDRESS=192.168.1.10")
         return str(probe.getsockname()[0])
+
+
+def wait_for_pid(pid_file: Path) -> int:
+    """Return Caddy's process id, which it may write only after `caddy start` has returned."""
+    deadline = time.monotonic() + 30
+    while time.monotonic() < deadline:
+        with suppress(FileNotFoundError, ValueError):
+            return int(pid_file.read_text())
+        time.sleep(0.05)
+    sys.exit(f"Caddy did not write {pid_file}. Stop it if it is running, and try again.")
 
 
 def main() -> int:
@@ -42,6 +53,7 @@ def main() -> int:
     variables = {"ADDRESS": address, "PORT": str(given.port), "BACKEND_PORT": backend}
     given.data.mkdir(parents=True, exist_ok=True)
     pid_file, log = given.data / "caddy.pid", given.data / "caddy.log"
+    pid_file.unlink(missing_ok=True)  # A killed Caddy leaves its file behind.
     config = ROOT / "deploy/caddy/lan.Caddyfile"
     with log.open("w") as output:
         # Unlike `run`, `start` returns once Caddy is listening, and fails if it cannot start.
@@ -52,7 +64,7 @@ def main() -> int:
             stderr=output,
         ):
             sys.exit(f"Caddy did not start:\n{log.read_text()}")
-    caddy = int(pid_file.read_text())
+    caddy = wait_for_pid(pid_file)
     try:
         print('Each browser will warn about the certificate: choose "Advanced", and continue.')
         domain = f"{address}:{given.port}"
