@@ -68,6 +68,7 @@ AMNESIA_BUGS = (
         "raft.commit_index",
         FORGOTTEN,
         "amnesia",
+        first_seed=23,
     ),
     Bug(
         "a member recovers at the first entry of the leader's term, whatever is committed",
@@ -76,6 +77,7 @@ AMNESIA_BUGS = (
         "leadership.term_start",
         FORGOTTEN,
         "amnesia",
+        first_seed=31,
     ),
     Bug(
         "a member recovers at the commit index from before the leader knew of the crash",

@@ -12,6 +12,7 @@ CLIENT_BUGS = (
         "= {}, batch.first",
         ("exactly once",),
         "lossy-network",
+        first_seed=13,
     ),
     Bug(
         "a reply to an earlier incarnation resolves a new request",
@@ -28,6 +29,7 @@ CLIENT_BUGS = (
         "acknowledged = leadership.read_round",
         READS,
         "stale-leaders",
+        first_seed=25,
     ),
     Bug(
         "a learner confirms a read",
@@ -45,6 +47,7 @@ CLIENT_BUGS = (
         "lambda progress: leadership.read_round * bool(progress.read_round)",
         READS,
         "stale-leaders",
+        first_seed=25,
     ),
     Bug(
         "a new leader answers reads before it has committed an entry of its term",
@@ -94,6 +97,7 @@ CLIENT_BUGS = (
         "",
         ("exactly once",),
         "retries",
+        first_seed=38,
     ),
     Bug(
         "a retry resets the age of a proposal",
@@ -105,6 +109,7 @@ CLIENT_BUGS = (
         "    return [batch.retry(retry_at)",
         ("exactly once",),
         "lossy-network",
+        first_seed=31,
     ),
     Bug(
         "an expired proposal keeps its old age when it is proposed again",
@@ -112,6 +117,7 @@ CLIENT_BUGS = (
         "commands, proposed_at,",
         "commands, 0,",
         ("progress",),
+        first_seed=11,
     ),
     Bug(
         "a batch is retried after one of its proposals was reported as not applied",
@@ -120,6 +126,7 @@ CLIENT_BUGS = (
         "True",
         ("exactly once",),
         "everything",
+        first_seed=131,
     ),
     Bug(
         "new proposals wait until all open ones are answered",

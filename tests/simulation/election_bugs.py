@@ -75,6 +75,7 @@ ELECTION_BUGS = (
         "if True:",
         VOTES,
         "churn",
+        first_seed=18,
     ),
     Bug(
         "pre-votes count as votes",

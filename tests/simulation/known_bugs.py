@@ -31,6 +31,8 @@ class Bug(NamedTuple):
     """The profile that finds it soonest; None: the default of each seed."""
     shown_by: str = ""
     """A test in ``tests/unit/core`` that must fail."""
+    first_seed: int = 0
+    """Where the search starts. For a rare bug, a seed that has found it before saves time."""
 
 
 class Place(NamedTuple):

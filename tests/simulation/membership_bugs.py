@@ -22,6 +22,7 @@ MEMBERSHIP_BUGS = (
         "while False:",
         VOTES + COMMITTED,
         "churn",
+        first_seed=105,
     ),
     Bug(
         "voters change without a joint configuration",
@@ -74,6 +75,7 @@ MEMBERSHIP_BUGS = (
         "if False and (",
         STEPS,
         "churn",
+        first_seed=13,
     ),
     Bug(
         "a removal takes effect before it is committed",
@@ -122,6 +124,7 @@ MEMBERSHIP_BUGS = (
         "True",
         HANDED_OVER,
         "churn",
+        first_seed=40,
     ),
     Bug(
         "a leader that stops hands over to a member without all committed entries",

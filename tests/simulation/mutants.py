@@ -56,16 +56,16 @@ SEEDS = 300
 """How many histories the simulator runs for a bug."""
 
 
-def first_failure(bug: Bug, seeds: int = SEEDS) -> tuple[SimulationFailed | None, int]:
-    """Run histories with a bug until one fails. Returns the failure and the number of histories."""
+def first_failure(bug: Bug, seeds: int = SEEDS) -> SimulationFailed | None:
+    """Run histories with a bug until one fails, and return that failure."""
     profile = PROFILES[bug.profile] if bug.profile else None
     with inserted(bug):
-        for seed in range(seeds):
+        for seed in range(bug.first_seed, bug.first_seed + seeds):
             try:
                 simulate(seed, profile=profile)
             except SimulationFailed as failure:
-                return failure, seed + 1
-    return None, seeds
+                return failure
+    return None
 
 
 def failing_tests(bug: Bug) -> Iterator[str]:

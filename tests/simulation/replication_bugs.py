@@ -69,6 +69,7 @@ REPLICATION_BUGS = (
         "raft.accepted_upto = log.last_index",
         COMMITTED,
         "snapshots",
+        first_seed=95,
     ),
     Bug(
         "a follower commits entries after the matched prefix",
@@ -77,6 +78,7 @@ REPLICATION_BUGS = (
         "min(message.commit_index, log.last_index)",
         COMMITTED,
         "partitions",
+        first_seed=60,
     ),
     Bug(
         "a follower keeps a conflicting entry",
@@ -131,6 +133,7 @@ REPLICATION_BUGS = (
         "pass",
         ("progress",),
         "crashes",
+        first_seed=38,
     ),
     Bug(
         "a follower appends entries after a gap in its log",

@@ -19,7 +19,7 @@ from tests.simulation.mutants import (
     first_failure,
     unit_test,
 )
-from wraft.testing import simulate
+from wraft.testing import PROFILES, simulate
 
 FEW_SEEDS = 30
 """How many histories run before the scripts."""
@@ -31,12 +31,12 @@ CLIENT_INVARIANTS = ("linearizable reads", "linearizability")
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", ALL_BUGS, ids=lambda bug: bug.name)
 def test_a_known_bug_is_detected(bug: Bug) -> None:
-    failure = first_failure(bug, FEW_SEEDS)[0] if bug.caught_by else None
+    failure = first_failure(bug, FEW_SEEDS) if bug.caught_by else None
     if failure is None:
         if any(failing_tests(bug)):
             return
         assert bug.caught_by, "no script and no unit test fails"
-        failure = first_failure(bug)[0]
+        failure = first_failure(bug)
         assert failure is not None, f"{SEEDS} histories, all scripts and unit tests pass"
     assert failure.invariant in (*bug.caught_by, *CLIENT_INVARIANTS), failure
 
@@ -47,6 +47,9 @@ def test_without_a_bug_all_pass() -> None:
         pass
     for seed in range(20):
         simulate(seed)
+    for bug in ALL_BUGS:
+        if bug.first_seed:
+            simulate(bug.first_seed, profile=PROFILES[bug.profile] if bug.profile else None)
     for script in SCRIPTS:
         check(script)
 

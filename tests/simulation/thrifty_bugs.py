@@ -23,6 +23,7 @@ THRIFTY_BUGS = (
         "in (sorted(configuration.members - {*configuration.outgoing}), configuration.outgoing)",
         PROMPT,
         "thrifty",
+        first_seed=17,
     ),
     Bug(
         "the selected quorum lacks one of the two majorities in a joint configuration",
@@ -31,6 +32,7 @@ THRIFTY_BUGS = (
         "in (configuration.voters,)",
         PROMPT,
         "thrifty",
+        first_seed=16,
     ),
     Bug(
         "the selected quorum survives a configuration change",

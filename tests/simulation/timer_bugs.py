@@ -10,6 +10,7 @@ TIMER_BUGS = (
         "time",
         ("context",),
         "context",
+        first_seed=24,
     ),
     Bug(
         "the time stands still after a leader whose clock was ahead",
