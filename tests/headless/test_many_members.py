@@ -33,6 +33,7 @@ def is_linked_to_voters_only(cluster: LocalCluster[Counter]) -> bool:
     )
 
 
+@pytest.mark.nightly
 async def test_voters_are_replaced_among_twelve_members_and_all_can_write(tmp_path: Path) -> None:
     config = Config(replacement_timeout=3.0)
     async with LocalCluster(

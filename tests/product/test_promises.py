@@ -75,7 +75,7 @@ def test_plans_that_once_broke_a_promise_no_longer_do() -> None:
 @pytest.mark.slow
 def test_random_plans_break_no_promise() -> None:
     """A sample. `make nightly` runs 1,000 new plans."""
-    simulate(*os.environ.get("PRODUCT_OPTIONS", "--seeds 50").split())
+    simulate(*os.environ.get("PRODUCT_OPTIONS", "--seeds 15").split())
 
 
 @pytest.mark.slow
@@ -84,7 +84,7 @@ def test_people_do_not_wait_long(part: str) -> None:
     subprocess.run([sys.executable, "-m", "tests.product.latency", part], cwd=ROOT, check=True)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_kept_list_needs_few_round_trips_and_little_idle_traffic() -> None:
     subprocess.run([sys.executable, "-m", "tests.product.traffic"], cwd=ROOT, check=True)
 

@@ -115,6 +115,7 @@ def test_a_read_does_not_wait_for_the_disks_of_followers() -> None:
     assert disks.cluster.counts["acknowledged"] == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize(
     "speeds",

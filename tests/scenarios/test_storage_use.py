@@ -4,6 +4,7 @@ from contextlib import AsyncExitStack
 from functools import partial
 
 import anyio
+import pytest
 from msgspec import Struct
 
 from tests.keyvalue import KeyValue
@@ -64,6 +65,7 @@ async def test_three_members_write_more_than_their_storages_hold() -> None:
     await write(browsers, count=WRITERS, size=1, keys=25)
 
 
+@pytest.mark.slow
 async def test_a_state_can_need_half_of_the_quota() -> None:
     assert await write([FakeBrowser()], count=500, size=50_000, keys=40) > 4 * QUOTA
 
@@ -74,6 +76,7 @@ async def test_data_of_other_programs_leaves_less_space() -> None:
     assert await write([browser], count=500, size=8000, keys=12) > QUOTA - 4_500_000
 
 
+@pytest.mark.slow
 async def test_several_clusters_share_the_quota() -> None:
     browser = FakeBrowser()
     async with AsyncExitStack() as stack:

@@ -31,6 +31,7 @@ def test_corrupt_states_are_found_and_repaired() -> None:
     assert not counts["stuck"]
 
 
+@pytest.mark.slow
 def test_no_edit_or_release_loses_an_acknowledged_write() -> None:
     counts = total_counts(range(15), PROFILES["edits"])
     require(counts, ["edit", "release", "rollback", "deployment abandoned", "outdated member"])

@@ -98,7 +98,7 @@ def sum_of_slowest(latencies: Sequence[float]) -> float:
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_no_write_is_delayed_much_longer_than_thrifty_delay(fault: str) -> None:
     plain, thrifty = (
         [list(latencies(seed, FAULTS[fault], thrifty=switch)) for seed in range(10)]

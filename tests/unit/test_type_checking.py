@@ -98,7 +98,7 @@ async def with_apply(node: Node[Store], room: Room[Store]) -> None:
     await node.propose("nonsense")  # type: ignore[call-overload]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_pyright_rejects_the_same_lines_as_mypy(tmp_path: Path) -> None:
     source, config = Path(__file__), tmp_path / "pyrightconfig.json"
     settings = {"enableTypeIgnoreComments": False, "extraPaths": [str(source.parents[2])]}

@@ -20,7 +20,7 @@ def two_windows(context: BrowserContext, site: Site, app: str) -> tuple[Window, 
     return one, other
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_chat_has_one_order_for_all(context: BrowserContext, introduced: Site) -> None:
     windows = two_windows(context, introduced, "chat")
     for number in range(5):

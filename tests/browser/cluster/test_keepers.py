@@ -55,6 +55,7 @@ def test_windows_without_a_direct_path_continue_when_others_freeze_and_crash(
     eve.picture("newcomer")
 
 
+@pytest.mark.nightly
 def test_invite_changes_the_kind_of_a_new_list(make_world: MakeWorld) -> None:
     world = make_world(default_kind=True)
     ann, bob, *_ = world.phones

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from tests.browser.cluster.conftest import Cluster
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_window_with_cleared_storage_returns_to_its_place(
     cluster: Cluster, browser_name: str
 ) -> None:

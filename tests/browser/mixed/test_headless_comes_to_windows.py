@@ -88,6 +88,7 @@ def test_a_newcomer_reads_and_writes_after_two_windows_have_crashed_together(
     newcomer.picture("newcomer")
 
 
+@pytest.mark.nightly
 def test_a_headless_member_keeps_the_list_while_all_windows_are_closed(
     member_and_windows: tuple[Headless, list[Window]],
 ) -> None:

@@ -53,6 +53,7 @@ def test_in_a_page(site: Site, python_page: Page, name: str) -> None:
     python_page.evaluate("name => python.runPythonAsync(`await ${name}()`)", name)
 
 
+@pytest.mark.nightly
 def test_under_node(site: Site) -> None:
     node = shutil.which("node")
     assert node is not None, "Node.js is missing, which builds the site"

@@ -373,6 +373,7 @@ class Seats(Struct):
         return next(iter(self.taken))
 
 
+@pytest.mark.slow
 def test_the_suite_accepts_a_set_that_a_snapshot_gives_another_order() -> None:
     check_state(Seats, *(Seats.toggle(seat) for seat in (*range(40), *range(7), *range(9, 40))))
 

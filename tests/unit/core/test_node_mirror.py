@@ -297,6 +297,7 @@ CLEAN = """for one in data["list_0"].values():
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "slip",
     [

@@ -51,7 +51,7 @@ async def test_a_backup_of_a_running_keeper_can_be_restored(tmp_path: Path) -> N
         await bob.append(b"eggs")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.skipif(sys.platform != "linux", reason="it reads /proc")
 def test_the_benchmark_runs() -> None:
     options = ["--lists", "50", "--open", "20", "--seconds", "1"]

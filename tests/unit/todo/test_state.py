@@ -107,6 +107,7 @@ commands = st.builds(
 ).flatmap(lambda choice: choice)
 
 
+@pytest.mark.slow
 @given(st.lists(commands))
 def test_no_command_fails_or_leaves_a_bad_title(history: list[Call[TodoState, None]]) -> None:
     replica = Replica(TodoState(), check_seconds=None)

@@ -6,6 +6,7 @@ There is one exception: a faulty leader replaces committed entries. Then the mem
 from collections.abc import Sequence
 from random import Random
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -203,6 +204,7 @@ class CheckedMember:
             self.step(Persisted(self.durable))
 
 
+@pytest.mark.slow
 @settings(max_examples=200)
 @given(st.lists(st.sampled_from([0, 0, 1]), max_size=5), st.booleans(), steps)
 @lowered(MAX_UNCOMMITTED_BYTES=40, MAX_PROPOSAL_BYTES=40)

@@ -256,6 +256,7 @@ def default_case() -> Case:
 TUESDAY = datetime(2030, 1, 1, 10, tzinfo=timezone(timedelta(hours=11)))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("route", [as_argument, as_timer_argument, as_result, in_snapshot])
 @given(case=cases())
 @example(case=record_case(Shape({}, note="absent"), as_base=True))

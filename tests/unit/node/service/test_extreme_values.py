@@ -419,7 +419,7 @@ def test_evidence_of_a_clone_stops_only_that_follower(name: str, extreme: int) -
     in_cluster(attack)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("seed", range(4))
 def test_no_mix_of_extreme_values_halts_a_member(seed: int) -> None:
     rng = Random(seed)

@@ -221,6 +221,7 @@ async def test_a_query_leaves_the_hosts_signal_handler_and_timer_in_place(server
         signal.signal(signal.SIGVTALRM, original)
 
 
+@pytest.mark.slow
 @pytest.mark.real_clock
 @pytest.mark.usefixtures("no_collection")
 async def test_a_migration_does_not_count_towards_a_querys_time(tmp_path: Path) -> None:

@@ -32,7 +32,7 @@ def test_a_call_that_names_a_codec_or_a_module_counts_as_an_import(tmp_path: Pat
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_pages_get_what_they_import_and_each_app_gets_its_own(
     pyodide: Pyodide, tmp_path: Path
 ) -> None:

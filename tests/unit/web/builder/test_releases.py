@@ -155,6 +155,7 @@ def test_only_a_change_of_the_states_code_makes_a_release(project: Project) -> N
         assert type(releases.load(releases.all[0])).__module__.startswith("store._releases.r1_")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", ["merge --no-edit main", "merge --squash main", "rebase main"])
 def test_two_branches_keep_both_their_releases(project: Project, how: str) -> None:
     project.commit({})
@@ -168,6 +169,7 @@ def test_two_branches_keep_both_their_releases(project: Project, how: str) -> No
     assert (project.run("check"), project.numbers()) == ("", [1, 2, 2, 3])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("discard, numbers", [("", [1, 2, 3]), ("r2_*", [1])])
 @pytest.mark.parametrize(
     "how", [["revert --no-edit HEAD"], ["switch -c other HEAD~", "merge --no-ff -s ours main -m x"]]
@@ -203,6 +205,7 @@ def test_without_git_the_site_has_the_lost_releases(project: Project) -> None:
     assert (project.run("check"), project.numbers()) == ("", [1, 1, 2])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "changes, advice",
     [
@@ -300,6 +303,7 @@ def test_the_fields_are_checked_also_where_no_valid_value_can_be_made_up(tmp_pat
     assert "no field `price`" in project.refusal()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "option, change, advice",
     [
@@ -320,6 +324,7 @@ def test_what_is_not_stored_cannot_change(
     assert advice in project.refusal()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "use", [{'Literal["S", "L"] = "S"': "Size = Size.S"}, {"item: int,": "item: int, size: Size,"}]
 )

@@ -51,7 +51,8 @@ async def follow_the_page(devices: Devices, browser: Browser, total: int) -> Non
 # --- the device that makes the link ---------------------------------------------------------------
 
 
-@pytest.mark.parametrize("loses_local_storage", [pytest.param(False, marks=pytest.mark.slow), True])
+@pytest.mark.slow
+@pytest.mark.parametrize("loses_local_storage", [False, True])
 @pytest.mark.parametrize("durability", Durability)
 async def test_a_browser_that_is_killed_at_any_moment_of_a_new_link_continues(
     devices: Devices, durability: Durability, *, loses_local_storage: bool
