@@ -45,6 +45,8 @@ def test_a_leader_whose_disk_hangs_is_replaced_and_counts_nowhere(new_cluster: C
 
     (broken.directory / "hangs").touch()
     other.run("put", "colour", "red")
+    # The followers commit that write, and the leader may report its own lag before it steps down.
+    wait_until(lambda: new_cluster.leader() is not broken)
     sentence = f"{broken.node_id} does not keep up: if one more fails, writes wait."
     for member, port in ports.items():
         wait_until(lambda member=member: sentence in member.report["safety"])  # type: ignore[misc]
