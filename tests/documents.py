@@ -1,4 +1,4 @@
-"""The repository's documents, and the commands, packages and make targets that they name."""
+"""The repository's documents, and the commands and packages that they name."""
 
 import re
 import tomllib
@@ -14,7 +14,6 @@ OURS = {
     for path in sorted(ROOT.glob(f"{group}/*/pyproject.toml"))
 }
 CONSTRAINTS = "wraft-packages.txt"
-TARGETS = set(re.findall(r"^([a-z-]+):.*##", (ROOT / "Makefile").read_text(), re.MULTILINE))
 
 
 def blocks(document: Path, *languages: str) -> list[str]:

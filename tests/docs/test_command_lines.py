@@ -70,14 +70,11 @@ def check(line: str, *, complete: bool) -> None:
             assert INCOMPLETE.search(error.getvalue()), f"wraft {line}: {error.getvalue()}"
 
 
-@pytest.mark.parametrize(
-    "path",
-    [path for path in FILES if path.is_file() and "node_modules" not in path.parts],
-    ids=lambda path: str(path.relative_to(ROOT)),
-)
-def test_every_command_parses(path: Path) -> None:
-    for line, complete in command_lines(path):
-        check(line, complete=complete)
+def test_every_command_parses() -> None:
+    for path in FILES:
+        if path.is_file() and "node_modules" not in path.parts:
+            for line, complete in command_lines(path):
+                check(line, complete=complete)
 
 
 @pytest.mark.parametrize(

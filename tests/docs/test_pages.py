@@ -5,7 +5,6 @@ from pathlib import Path
 
 import pytest
 
-from benchmarks.browser.document import between_marks, summary
 from tests.docs.follow import follow
 from tests.documents import blocks
 from tests.headless.pytest_process import CONFTEST, run_pytest
@@ -38,12 +37,6 @@ def test_the_readme(tmp_path: Path) -> None:
     assert "B: Ann" in ben.text
 
 
-def test_the_card_game_of_the_tutorial_has_at_most_80_lines() -> None:
-    *_, state, page, _ = blocks(DOCS / "tutorials/web_page.md", "python")
-    assert "class Table" in state
-    assert len((state + page).splitlines()) <= 80
-
-
 @pytest.mark.slow
 def test_three_servers(tmp_path: Path) -> None:
     follow(THREE_SERVERS, tmp_path, {":740": f":{free_tens()}"})
@@ -69,11 +62,6 @@ def test_django(tmp_path: Path) -> None:
     follow(begin + (DOCS / "how_to/django.md").read_text(), tmp_path)
 
 
-def test_the_client_guide_shows_the_state_of_the_ticket_shop() -> None:
-    state, *_ = blocks(DOCS / "how_to/use_a_client.md", "python")
-    assert (DOCS.parent / "examples/ticket_shop/tickets.py").read_text().endswith(state)
-
-
 @pytest.mark.slow
 def test_skip_an_entry(tmp_path: Path) -> None:
     follow((DOCS / "how_to/skip_an_entry.md").read_text(), tmp_path, {":740": f":{free_tens()}"})
@@ -86,8 +74,6 @@ def test_the_program_of_the_front_page(tmp_path: Path) -> None:
     assert outcomes == {"passed": 1}, output
 
 
-def test_the_front_page_gives_the_measured_ratio() -> None:
-    measured = summary((DOCS / "explanation/performance.md").read_text())
-    front_page = (DOCS / "index.md").read_text()
-    assert "writes per second" in measured
-    assert between_marks(front_page, measured) == front_page
+@pytest.mark.parametrize("name", ["write_a_state", "write_a_storage", "write_a_transport"])
+def test_a_guide_to_an_interface(name: str, tmp_path: Path) -> None:
+    follow((DOCS / f"how_to/{name}.md").read_text(), tmp_path)

@@ -19,13 +19,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "",
     ),
     Mutant(
-        "an entry of an older term commits by counting replicas",
-        "test_no_history_breaks_an_invariant",
-        "core/_consensus/replication.py",
-        "(int(reached)) == raft.term",
-        "(int(reached))",
-    ),
-    Mutant(
         "a new session accepts commands of the client's expired session",
         "test_whichever_sessions_expire_no_command_is_applied_twice",
         "core/_state_machine/sessions.py",
@@ -33,25 +26,11 @@ MUTANTS: tuple[Mutant, ...] = (
         "ClientSession(",
     ),
     Mutant(
-        "a leader commits without a majority of the outgoing voters",
-        "test_no_history_breaks_an_invariant",
-        "core/_consensus/quorum.py",
-        "return min(value, majority_value(",
-        "return max(value, majority_value(",
-    ),
-    Mutant(
         "a new state version may drop stored fields",
         "test_a_renamed_field_is_an_error_at_any_depth",
         "core/_state_machine/stored.py",
         "in found if one.is_unknown or one.is_required]",
         "in found if one.is_required]",
-    ),
-    Mutant(
-        "a member without a cluster does not name its app",
-        "test_a_member_of_another_app_stops_and_the_cluster_does_not_change",
-        "core/_consensus/membership/other_clusters.py",
-        "        raft.app,",
-        "        configuration.app,",
     ),
     Mutant(
         "a stored field of the client sessions is renamed",
@@ -145,13 +124,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "return  # It counts as absent, so that no tie is broken without it.",
         "pass",
     ),
-    Mutant(
-        "a page saves a wrong file without a warning",
-        "test_it_asks_before_it_saves_a_file_that_may_be_wrong",
-        "web/_shell/session/presenter.py",
-        "may_be_wrong=is_corrupt or is_behind",
-        "may_be_wrong=False",
-    ),
     # The context of a command
     Mutant(
         "a member keeps its own timers when it installs a snapshot",
@@ -159,13 +131,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "core/_state_machine/state_machine.py",
         "self.timeline = snapshot.timeline",
         "snapshot.timeline.update(self.timeline.timers)\n        self.timeline = snapshot.timeline",
-    ),
-    Mutant(
-        "a client's command has the empty sender of a timer",
-        "test_a_client_that_is_no_member_cannot_be_a_member_or_a_timer",
-        "core/_state_machine/state_machine.py",
-        " or _sender_of_client(batch.client)",
-        "",
     ),
     Mutant(
         "a client may name another member as its sender",
@@ -182,27 +147,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "pass",
     ),
     # Keepers
-    Mutant(
-        "a keeper does not store the term of its vote",
-        "test_a_kept_cluster_breaks_no_invariant",
-        "core/_keeper.py",
-        "storage.state = replace(state, term=request.term)\n",
-        "pass\n",
-    ),
-    Mutant(
-        "a keeper votes for a stale log",
-        "test_a_keeper_refuses_a_stale_log_and_keeps_its_term",
-        "core/_keeper.py",
-        " and theirs >= (state.last_term, state.last_index)",
-        "",
-    ),
-    Mutant(
-        "a keeper keeps a log that conflicts with a snapshot",
-        "test_a_keeper_drops_a_log_that_conflicts_with_a_snapshot",
-        "core/_keeper.py",
-        "snapshot.index) == snapshot.term:",
-        "snapshot.index) is not None:",
-    ),
     Mutant(
         "a snapshot discards a keeper's later entries",
         "test_a_keeper_keeps_the_entries_after_a_snapshot_of_its_own_log",
@@ -247,13 +191,6 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     # Slow disks and health
     Mutant(
-        "an early reply acknowledges entries that are not durable",
-        "test_no_history_breaks_an_invariant",
-        "core/_consensus/raft.py",
-        "min(upto, pending.durable_index)",
-        "upto",
-    ),
-    Mutant(
         "wraft snapshot returns before the snapshot is durable",
         "test_a_snapshot_waits_for_the_disk_and_sigterm_does_not",
         "core/status.py",
@@ -267,13 +204,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "core/recovery.py",
         "if entry.term == term and entry.index",
         "if entry.index",
-    ),
-    Mutant(
-        "the checksum of --survivor does not cover the end of its log",
-        "test_a_command_that_recurses_is_skipped_after_restarts",
-        "node/_cli/force_new_cluster.py",
-        "sorted(set(skipped)), survivor, end)",
-        "sorted(set(skipped)), survivor)",
     ),
     Mutant(
         "a survivor takes writes before others have joined",

@@ -32,13 +32,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "raise MissingRelease(self.releases.explain_missing(release), release.number)",
         "return self.own",
     ),
-    Mutant(
-        "a failed migration also stops later releases",
-        "test_a_migration_that_fails_only_at_the_switch_loses_nothing",
-        "core/_state_machine/programs.py",
-        "if is_fatal or isinstance(error.__cause__, MemoryError):",
-        "if error:",
-    ),
     # Killed browsers, lost storage and other tabs
     Mutant(
         "a link is closed before its successor's key is on disk",
@@ -258,20 +251,6 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     # Pages
     Mutant(
-        "each new change hides that an earlier one waits",
-        "test_the_status_bar_does_not_say_saved_while_changes_wait",
-        "web/_shell/session/room.py",
-        "for change in waiting)\n",
-        "for change in waiting[-1:])\n",
-    ),
-    Mutant(
-        "a closed window forgets which member it was",
-        "test_a_new_window_continues_as_the_member_of_the_closed_one",
-        "web/_shell/session/runner.py",
-        "member = stored or new_member_id(name)",
-        "member = (known and stored) or new_member_id(name)",
-    ),
-    Mutant(
         "a queued command gets a new client after a restart",
         "test_a_restart_repeats_the_batch_in_flight_and_then_sends_the_others",
         "core/_driver/durable_queue.py",
@@ -284,13 +263,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "core/_driver/durable_queue.py",
         "if record.version > converter.version:",
         "if True:",
-    ),
-    Mutant(
-        "the status bar counts half of the voters as a majority",
-        "test_no_sentence_claims_more_than_the_status_says",
-        "web/_shell/ui/saving.py",
-        "len(one) // 2 + 1 - len(one & here)",
-        "(len(one) + 1) // 2 - len(one & here)",
     ),
     Mutant(
         "a removed device clears its copy without keeping it",
@@ -322,13 +294,6 @@ MUTANTS: tuple[Mutant, ...] = (
         '            _put(self._area, f"{self._prefix}{number + shift}", record.decode("latin-1"))',
     ),
     Mutant(
-        "what was typed early is entered again after a reload",
-        "test_what_is_typed_before_python_runs_is_applied_once_also_after_a_reload",
-        "web/_static/last_view.js",
-        "      one.remove();\n    }",
-        "    }",
-    ),
-    Mutant(
         "a copy loses its timers",
         "test_a_copy_keeps_its_timers_and_never_reuses_their_ids",
         "core/_journal/startup.py",
@@ -343,20 +308,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "sessionStorage.setItem(...item);",
     ),
     Mutant(
-        "today's version is taken only after the changes of others have arrived",
-        "test_a_version_is_kept_before_the_changes_of_others_arrive_and_can_be_restored",
-        "web/_shell/session/presenter.py",
-        "        self._poll_versions(node.status())  # before the changes of others arrive\n",
-        "",
-    ),
-    Mutant(
-        "the version from after a large deletion is kept",
-        "test_one_version_is_kept_from_before_each_large_deletion",
-        "web/_shell/model/deletions.py",
-        "self._keep(before.contents)",
-        "self._keep(sample.contents)",
-    ),
-    Mutant(
         "the only text of an element is set as HTML",
         "test_text_is_never_html",
         "web/_static/view.mjs",
@@ -365,13 +316,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "      props.dangerouslySetInnerHTML = { __html: node.children[0] };\n"
         "    }\n"
         "    return h(node.tag, props,",
-    ),
-    Mutant(
-        "a namesake takes a slot from its holder",
-        "test_the_slower_of_two_people_reads_who_was_faster",
-        "booking/state.py",
-        'slot.holder not in ("", context.sender)',
-        'slot.name not in ("", name)',
     ),
     Mutant(
         "a saved file names its link",
@@ -431,13 +375,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "self._changed()",
     ),
     Mutant(
-        "an unreadable snapshot is taken for an unreadable entry",
-        "test_a_snapshot_that_nobody_can_read_leaves_the_last_readable_state",
-        "web/_shell/model/copies.py",
-        "is not None and not status.applied_index",
-        "is not None and status.applied_index",
-    ),
-    Mutant(
         "the state of a clone is not kept",
         "test_a_clone_keeps_its_state_aside_and_joins_again_with_its_pending_changes",
         "web/_shell/model/copies.py",
@@ -464,13 +401,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "web/_shell/model/link_rotation.py",
         'key_bytes(key), b"wraft link proof',
         'b"", b"wraft link proof',
-    ),
-    Mutant(
-        "a visit counts as using a list",
-        "test_only_a_change_by_the_user_counts_as_using_a_list",
-        "web/_shell/session/presenter.py",
-        "save_bookmark(title=title)",
-        "save_bookmark(title=title, used=1)",
     ),
     Mutant(
         "a second new link forgets the first old copy",

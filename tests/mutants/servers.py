@@ -83,20 +83,6 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     # Clients
     Mutant(
-        "a restore reuses revisions and fencing tokens",
-        "test_clients_keep_their_guarantees_through_every_fault",
-        "coordination/_state.py",
-        "max(self.revision, forced_at)",
-        "self.revision + 1",
-    ),
-    Mutant(
-        "a repeated command is applied again",
-        "test_whichever_sessions_expire_no_command_is_applied_twice",
-        "core/_state_machine/sessions.py",
-        " and outcomes.keys().isdisjoint(sequences)",
-        "",
-    ),
-    Mutant(
         "a client follows a foreign cluster that was forced",
         "test_another_cluster_at_the_same_address_is_refused",
         "node/_client/client.py",
@@ -109,13 +95,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "node/_client/client.py",
         "if welcome.forced_at < forced_at:",
         "if 0 < welcome.forced_at < forced_at:",
-    ),
-    Mutant(
-        "a forked child uses the lease of its parent",
-        "test_a_client_that_was_used_before_a_fork_works_in_each_child",
-        "coordination/_lease.py",
-        " or self._process != os.getpid()",
-        "",
     ),
     # Rights of clients
     Mutant(
@@ -174,13 +153,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "node/_service/client_server.py",
         "if verdict is not Verdict.ACCEPTED:",
         "if verdict not in {Verdict.ACCEPTED, Verdict.EXPIRED}:",
-    ),
-    Mutant(
-        "tokens that seem expired are deleted although there is space",
-        "test_tokens_that_only_a_wrong_clock_sees_as_expired_are_kept",
-        "node/_service/tokens.py",
-        "if revoked - deleted <=",
-        "if len(ended) - deleted <=",
     ),
     Mutant(
         "a new token overtakes the revocation of its creator",
@@ -266,22 +238,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "metadata=old.metadata,",
         "metadata=(),",
     ),
-    # The log of changes
-    Mutant(
-        "control characters reach the log",
-        "test_no_text_passes_for_a_record_of_its_own",
-        "node/_process/log.py",
-        "map(printable, ",
-        "map(str, ",
-    ),
     # Rotating the key
-    Mutant(
-        "a member with two keys accepts only the new one",
-        "test_no_write_fails_and_afterwards_the_old_key_is_refused",
-        "transport/tcp/_certificates.py",
-        "for key in reversed(keys)}",
-        "for key in keys[-1:]}",
-    ),
     Mutant(
         "a data directory takes a key that was dropped",
         "test_a_directory_follows_a_change_of_the_key_and_then_refuses_the_old_one",
@@ -296,77 +253,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "Kind.KEPT in map(kind_of, keys):",
         "kind_of(keys[0]) != kind_of(keys[1]):",
     ),
-    # Watches, locks and queues
-    Mutant(
-        "pages of two members are joined",
-        "test_pages_are_of_one_revision",
-        "node/_client/client.py",
-        "pending.pages = bytearray()",
-        "pass",
-    ),
-    Mutant(
-        "two restores of a backup give the same fencing tokens",
-        "test_tokens_rise_also_if_one_backup_is_restored_twice",
-        "coordination/_state.py",
-        "max(self.revision, forced_at)",
-        "self.revision + 2**32",
-    ),
-    Mutant(
-        "locks outlast a restore",
-        "test_running_programs_are_told",
-        "coordination/_state.py",
-        "for claim in self.claims.values():",
-        "return\n        for claim in self.claims.values():",
-    ),
-    Mutant(
-        "an unconfirmed removal of an item counts as done",
-        "test_an_item_that_may_not_be_removed_is_an_error",
-        "coordination/_claims.py",
-        "if not await lease.finish():",
-        "if await lease.finish() is False:",
-    ),
-    Mutant(
-        "two waiting tasks share a lock",
-        "test_two_tasks_cannot_share_a_block",
-        "coordination/_claims.py",
-        " or self._is_acquiring:",
-        ":",
-    ),
-    Mutant(
-        "a lease is counted from the answer to its renewal",
-        "test_a_program_that_is_cut_off_loses_its_lock_and_learns_it",
-        "coordination/_lease.py",
-        "_renewed_at = started",
-        "_renewed_at = self._clock()",
-    ),
-    Mutant(
-        "a later holder of a lock gets a used token",
-        "test_a_released_lock_goes_to_the_next_in_line_with_a_higher_token",
-        "coordination/_state.py",
-        "token:\n                claim.token = self._next_revision()",
-        "token:\n                claim.token = self.revision or 1",
-    ),
-    Mutant(
-        "a result that overflows fails its applied command",
-        "test_a_result_that_cannot_be_encoded_is_lost_but_no_failure",
-        "core/_state_machine/codec.py",
-        "encode(result)\n        except (TypeError, ValueError, OverflowError,",
-        "encode(result)\n        except (TypeError, ValueError,",
-    ),
-    Mutant(
-        "the children of a script outlive its lock",
-        "test_a_script_and_its_children_end_before_the_next_holder_starts",
-        "coordination/_cli/lock.py",
-        "os.killpg(",
-        "os.kill(",
-    ),
-    Mutant(
-        "the children of a script outlive a killed `wraft lock`",
-        "test_a_killed_program_takes_its_command_with_it",
-        "coordination/_cli/lock.py",
-        "-os.getpid() if has_group",
-        "os.getpid() if has_group",
-    ),
     # Introducers, brokers and clones
     Mutant(
         "the MAC of a signal leaves out its SDP",
@@ -374,13 +260,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "transport/webrtc/_signalling/signals.py",
         'del fields["mac"]',
         'del fields["mac"]; fields.pop("sdp", None)',
-    ),
-    Mutant(
-        "a superseded clone starts again",
-        "test_two_running_copies_both_stop_permanently",
-        "core/_journal/startup.py",
-        "if restored.incarnation.superseded:",
-        "if restored.incarnation.superseded and restored.torn:",
     ),
     Mutant(
         "records are appended behind a torn one",

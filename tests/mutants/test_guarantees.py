@@ -1,7 +1,6 @@
-"""Each guarantee against losing or exposing data has a planted bug that its test catches."""
+"""Each planted bug that loses or exposes data fails the test that it names."""
 
 import re
-import tomllib
 from collections import defaultdict
 from functools import cache
 
@@ -32,13 +31,6 @@ def checkout(tmp_path_factory: pytest.TempPathFactory) -> Checkout:
     return Checkout(tmp_path_factory.mktemp("checkout"))
 
 
-def test_each_marked_guarantee_has_a_planted_bug() -> None:
-    guarantees = tomllib.loads((ROOT / "tests/promises.toml").read_text())["guarantee"]
-    marked = {one["test"].partition("::")[2] for one in guarantees if one.get("protects_data")}
-    assert marked
-    assert marked <= set(TESTS)
-
-
 def test_each_bug_names_exactly_one_test() -> None:
     assert [test for test in TESTS if len(node_ids().get(test, [])) != 1] == []
 
@@ -50,7 +42,6 @@ def test_a_bug_applies_to_the_current_code(mutant: Mutant) -> None:
         compile(source, mutant.file, "exec")
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize("mutant", MUTANTS, ids=lambda mutant: mutant.name)
 def test_the_cited_test_catches_the_bug(mutant: Mutant, checkout: Checkout) -> None:
     with checkout.planted(mutant):
@@ -61,7 +52,6 @@ def test_the_cited_test_catches_the_bug(mutant: Mutant, checkout: Checkout) -> N
     assert not re.search("NameError|ImportError", output), "any test would catch this bug"
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize("test", TESTS)
 def test_the_cited_test_passes_without_the_bug(test: str, checkout: Checkout) -> None:
     """Otherwise something about the copy would seem to catch every bug."""

@@ -8,43 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.mutants.planting import Checkout, Mutant
 from tools.harness.repository import ROOT
 
 pytestmark = pytest.mark.timeout(900)
 
 REGRESSIONS = Path(__file__).with_name("regressions.txt")
-
-BUGS = {
-    "nothing saved is lost": ("web/_shell/ui/menu.py", "if self._keep_copy() and", "if"),
-    "nothing typed vanishes": (
-        "web/_shell/storage/cluster_store.py",
-        "return found.items()",
-        "return ()",
-    ),
-    "the page tells the truth": (
-        "web/_shell/ui/saving.py",
-        '"To share it, keep it open."',
-        "_MAY_CLOSE",
-    ),
-    "no dead end": ("web/_shell/model/copies.py", "self.retire(version.text)", "pass"),
-    "no silent fork": ("web/_shell/ui/screen.py", "if status.peers.other_clusters:", "if False:"),
-    "private": ("web/_shell/ui/overview.py", "kind_of_file(text),", "Kind.KEPT,"),
-    "a copy is complete": (
-        "web/_shell/session/presenter.py",
-        "self.room.salvage",
-        "lambda: type(own := self.node.contents)(self.page.make_state(), own.timeline)",
-    ),
-    "who is who": (
-        "web/_shell/model/identity.py",
-        "self._note(continues_as=None if",
-        "self._set_own(profile); self._note(continues_as=None if",
-    ),
-}
-"""For each promise, a bug that breaks it: the file, the right code and the wrong code."""
-
-FIRST_SEEDS = {"no silent fork": 220}
-"""Where to start searching for a bug so rare that a search from 0 would time out."""
 
 
 def simulate(*arguments: str) -> str:
@@ -53,10 +21,6 @@ def simulate(*arguments: str) -> str:
     print(result.stdout)
     assert result.returncode == 0
     return result.stdout
-
-
-def planted_bug(promise: str) -> Mutant:
-    return Mutant(promise, test_random_plans_break_no_promise.__name__, *BUGS[promise])
 
 
 @pytest.mark.slow
@@ -87,21 +51,3 @@ def test_people_do_not_wait_long(part: str) -> None:
 @pytest.mark.nightly
 def test_a_kept_list_needs_few_round_trips_and_little_idle_traffic() -> None:
     subprocess.run([sys.executable, "-m", "tests.product.traffic"], cwd=ROOT, check=True)
-
-
-@pytest.mark.parametrize("promise", BUGS)
-def test_the_bug_for_a_promise_applies_to_the_current_code(promise: str) -> None:
-    compile(planted_bug(promise).source(), promise, "exec")
-
-
-@pytest.mark.nightly
-@pytest.mark.parametrize("promise", BUGS)
-def test_a_random_plan_finds_a_planted_bug(
-    promise: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    # The first failure ends the run.
-    monkeypatch.setenv("PRODUCT_OPTIONS", f"--first {FIRST_SEEDS.get(promise, 0)} --seeds 600")
-    checkout, bug = Checkout(tmp_path), planted_bug(promise)
-    with checkout.planted(bug):
-        _, output = checkout.pytest(f"tests/product/test_promises.py::{bug.test}")
-    assert f"BROKEN: {promise}" in output

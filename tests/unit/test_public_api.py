@@ -21,7 +21,7 @@ PRIVATE = r"wraft[\w.]*\.(?:_[a-z]|unstable)[\w.]*"
 # They check, show and preload what is inside.
 INSIDERS = r"packages/raft-testing/src|apps/visualization/src|.*/preloaded\.py"
 NOT_MODULES = r"wraft\.(bin|commands|conf|lock|md|states|test|used|zip|core\.missing)\b"
-INVENTS_PATHS = ("tests/unit/tools/", "tests/unit/test_decoder_rule.py")
+INVENTS_PATHS = "tests/unit/tools/"
 
 
 def files(*patterns: str) -> Iterator[tuple[str, str]]:

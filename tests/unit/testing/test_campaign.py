@@ -1,7 +1,6 @@
 import pytest
 
-from tests.simulation.known_bugs import inserted
-from tests.simulation.replication_bugs import REPLICATION_BUGS
+from tests.unit.testing.unsafe import unsafe_elections
 from wraft.testing import SimulationFailed, simulate
 from wraft.testing import _campaign as campaign
 from wraft.testing.__main__ import main
@@ -9,8 +8,6 @@ from wraft.testing._campaign import Order, explain, run, run_seeds
 from wraft.testing._simulation import world
 from wraft.testing._simulation.cluster import SimulatedCluster
 from wraft.testing._simulation.world import check_states
-
-BUG = next(bug for bug in REPLICATION_BUGS if "figure 8" in bug.name)
 
 
 @pytest.mark.slow
@@ -30,7 +27,7 @@ def test_it_runs_all_seeds_on_several_processes(monkeypatch: pytest.MonkeyPatch)
 def test_a_failure_is_reduced(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(campaign, "shrink", lambda failure: f"reduced {failure.invariant}")
     order = Order(profile="partitions")
-    with inserted(BUG):
+    with unsafe_elections():
         seed = next(seed for seed in range(200) if run_seeds(order, [seed]).failed)
         text = explain(seed, order)
     assert f"seed {seed}, profile partitions" in text

@@ -5,12 +5,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.simulation.known_bugs import inserted
-from tests.simulation.replication_bugs import REPLICATION_BUGS
+from tests.unit.testing.unsafe import unsafe_elections
 from wraft.testing import PROFILES, SimulationFailed, simulate
 from wraft.testing._campaign import Shrunk, minimize, shrink
-
-BUG = next(bug for bug in REPLICATION_BUGS if "figure 8" in bug.name)
 
 
 @given(st.sets(st.integers(0, 60)))
@@ -44,7 +41,7 @@ class Reduced(NamedTuple):
 
 @pytest.fixture(scope="module")
 def reduced() -> Reduced:
-    with inserted(BUG):
+    with unsafe_elections():
         original = failure()
         return Reduced(original, shrink(original), shrink(failure()))
 
@@ -59,7 +56,7 @@ def test_fewer_events_break_the_same_invariant(reduced: Reduced) -> None:
 
 def test_every_remaining_event_is_needed(reduced: Reduced) -> None:
     result = reduced.result
-    with inserted(BUG):
+    with unsafe_elections():
         for name in result.only:
             rest = [other for other in result.only if other != name]
             assert broken_invariant(result.failure, rest) != result.failure.invariant

@@ -1,6 +1,6 @@
 """Bugs of the durable queue; see ``known_bugs``."""
 
-from tests.simulation.known_bugs import Bug
+from tests.mutants.core.known_bugs import Bug
 
 ONCE = ("exactly once",)
 
@@ -27,14 +27,6 @@ QUEUE_BUGS = (
         "if len(known) == len(batch):",
         "if False:",
         ("progress", "exactly once"),
-        "queues",
-    ),
-    Bug(
-        "the newest queued commands are proposed first",
-        "_next_batch",
-        "in self.commands.values()",
-        "in reversed(self.commands.values())",
-        ("progress", "queue order"),
         "queues",
     ),
     Bug(

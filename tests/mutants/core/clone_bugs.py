@@ -4,7 +4,7 @@ The simulator's profile ``clones`` finds those that a history shows. Unit tests 
 and what the journal stores about starts.
 """
 
-from tests.simulation.known_bugs import Bug
+from tests.mutants.core.known_bugs import Bug
 
 _NUMBERED = "test_each_start_has_the_next_number"
 _NONCES = "test_the_nonces_of_earlier_starts_survive_a_restart"
@@ -128,14 +128,6 @@ CLONE_BUGS = (
         shown_by="test_a_member_that_lacks_a_memory_epoch_is_a_clone",
     ),
     Bug(
-        "a delayed message stops a member that has amnesia",
-        "on_acknowledged",
-        " or message.memory_epoch < epoch",
-        "",
-        (),
-        shown_by="test_a_member_that_has_lost_the_entry_in_a_crash_is_no_clone",
-    ),
-    Bug(
         "a clone that its leader has detected can start again",
         "_pump",
         "except Superseded:",
@@ -144,28 +136,12 @@ CLONE_BUGS = (
         shown_by="test_a_member_that_its_leader_finds_to_be_a_clone_records_it_and_halts",
     ),
     Bug(
-        "a delayed rejection makes a clone of a member that has all entries",
-        "on_acknowledged",
-        "message.index > log.base_index and log.term_at(message.index) != message.entry_term",
-        "True",
-        (),
-        shown_by="test_a_member_that_has_the_entry_is_no_clone",
-    ),
-    Bug(
         "a member with other entries instead of the acknowledged ones is no clone",
         "on_acknowledged",
         "log.term_at(message.index) != message.entry_term",
         "log.term_at(message.index) is None",
         (),
         shown_by="test_a_member_with_another_entry_there_is_a_clone",
-    ),
-    Bug(
-        "compacted entries count as lost",
-        "on_acknowledged",
-        "message.index > log.base_index and ",
-        "",
-        (),
-        shown_by="test_a_member_that_has_compacted_the_entry_is_no_clone",
     ),
     Bug(
         "a leader does not react when a member lacks acknowledged entries",

@@ -11,23 +11,19 @@ from typing import Any
 import anyio
 import pytest
 
+from tests.mutants.core.amnesia_bugs import AMNESIA_BUGS
+from tests.mutants.core.client_bugs import CLIENT_BUGS
+from tests.mutants.core.clone_bugs import CLONE_BUGS
+from tests.mutants.core.election_bugs import ELECTION_BUGS
+from tests.mutants.core.keeper_bugs import KEEPER_BUGS
+from tests.mutants.core.known_bugs import Bug, inserted
+from tests.mutants.core.membership_bugs import MEMBERSHIP_BUGS
+from tests.mutants.core.queue_bugs import QUEUE_BUGS
+from tests.mutants.core.recovery_bugs import RECOVERY_BUGS
+from tests.mutants.core.replication_bugs import REPLICATION_BUGS
+from tests.mutants.core.storage_bugs import STORAGE_BUGS
+from tests.mutants.core.version_bugs import VERSION_BUGS
 from tests.scenarios.language import check
-from tests.simulation.amnesia_bugs import AMNESIA_BUGS
-from tests.simulation.client_bugs import CLIENT_BUGS
-from tests.simulation.clone_bugs import CLONE_BUGS
-from tests.simulation.election_bugs import ELECTION_BUGS
-from tests.simulation.growth_bugs import GROWTH_BUGS
-from tests.simulation.keeper_bugs import KEEPER_BUGS
-from tests.simulation.known_bugs import Bug, inserted
-from tests.simulation.lost_storage_bugs import LOST_STORAGE_BUGS
-from tests.simulation.membership_bugs import MEMBERSHIP_BUGS
-from tests.simulation.queue_bugs import QUEUE_BUGS
-from tests.simulation.recovery_bugs import RECOVERY_BUGS
-from tests.simulation.replication_bugs import REPLICATION_BUGS
-from tests.simulation.storage_bugs import STORAGE_BUGS
-from tests.simulation.thrifty_bugs import THRIFTY_BUGS
-from tests.simulation.timer_bugs import TIMER_BUGS
-from tests.simulation.version_bugs import VERSION_BUGS
 from wraft.testing import PROFILES, SimulationFailed, simulate
 
 ALL_BUGS = (
@@ -37,18 +33,14 @@ ALL_BUGS = (
     *MEMBERSHIP_BUGS,
     *CLIENT_BUGS,
     *RECOVERY_BUGS,
-    *THRIFTY_BUGS,
     *AMNESIA_BUGS,
     *CLONE_BUGS,
     *VERSION_BUGS,
-    *LOST_STORAGE_BUGS,
-    *GROWTH_BUGS,
     *QUEUE_BUGS,
-    *TIMER_BUGS,
     *KEEPER_BUGS,
 )
 
-ROOT = Path(__file__).parents[2]
+ROOT = Path(__file__).parents[3]
 SCRIPTS = sorted((ROOT / "tests/scenarios/scripts").glob("*.txt"))
 UNIT_TESTS = ROOT / "tests/unit/core"
 

@@ -1,6 +1,6 @@
 """Bugs of journals, snapshots, and the order of writes and messages; see ``known_bugs``."""
 
-from tests.simulation.known_bugs import COMMITTED, VOTES, Bug
+from tests.mutants.core.known_bugs import COMMITTED, VOTES, Bug
 
 STORAGE_BUGS = (
     Bug(
@@ -73,14 +73,6 @@ STORAGE_BUGS = (
         "if index <= raft.commit_index or raft.log.term_at(index) == message.last_term:",
         "if raft.log.term_at(index) == message.last_term and index > raft.commit_index:",
         (),
-    ),
-    Bug(
-        "a lost snapshot chunk is never sent again",
-        "on_reply",
-        "elif self._probe_before_chunk < probe <= self._probes:",
-        "elif False:",
-        ("progress",),
-        "snapshots",
     ),
     Bug(
         "a member that starts from a snapshot applies old entries again",

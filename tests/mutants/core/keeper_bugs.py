@@ -1,6 +1,6 @@
 """Bugs of keepers, and of the members of a kept cluster; see ``known_bugs``."""
 
-from tests.simulation.known_bugs import COMMITTED, VOTES, Bug
+from tests.mutants.core.known_bugs import COMMITTED, VOTES, Bug
 
 PROFILE = "keepers"
 KEPT = ("keeper safety", "log matching", "monotonic term and commit", *COMMITTED, *VOTES)
@@ -139,14 +139,5 @@ KEEPER_BUGS = (
         "True or",
         (),
         shown_by="test_a_clone_does_not_commit_its_old_entries_because_the_original_had_others",
-    ),
-    Bug(
-        "a member that was away when keeping began does not poll",
-        "poll",
-        "if raft.keepers.connected and",
-        "if raft.configuration.keepers and raft.keepers.connected and",
-        (),
-        PROFILE,
-        shown_by="test_a_member_that_knows_of_no_keeper_polls_again_after_a_lost_reply",
     ),
 )

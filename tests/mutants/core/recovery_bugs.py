@@ -1,6 +1,6 @@
 """Bugs of the recovery from one survivor, and of generations; see ``known_bugs``."""
 
-from tests.simulation.known_bugs import Bug
+from tests.mutants.core.known_bugs import Bug
 
 KEPT = ("forced new cluster",)
 APART = (

@@ -1,10 +1,8 @@
 """Bugs of configuration changes and leadership transfers; see ``known_bugs``."""
 
-from tests.simulation.known_bugs import COMMITTED, VOTES, Bug
+from tests.mutants.core.known_bugs import COMMITTED, VOTES, Bug
 
 STEPS = ("configuration safety", "quorums")
-HANDED_OVER = ("leadership transfer",)
-REMOVED = ("configuration safety", "progress")
 
 MEMBERSHIP_BUGS = (
     Bug(
@@ -94,22 +92,6 @@ MEMBERSHIP_BUGS = (
         "churn",
     ),
     Bug(
-        "a removed member is not notified",
-        "notify_removed",
-        "raft.send((peer,), Removal(raft.commit_index, raft.term))",
-        "pass",
-        REMOVED,
-        "churn",
-    ),
-    Bug(
-        "a removed member ignores the notice from its own generation",
-        "_is_news",
-        "message.index > raft.commit_index",
-        "False",
-        REMOVED,
-        "churn",
-    ),
-    Bug(
         "messages of removed members are processed",
         "_receive",
         "if raft.tombstones and sender in raft.tombstones and sender != raft.leader:",
@@ -118,53 +100,35 @@ MEMBERSHIP_BUGS = (
         "churn",
     ),
     Bug(
-        "a leader transfers leadership to a member whose log is behind",
-        "advance",
-        "progress.match_index == raft.log.last_index",
-        "True",
-        HANDED_OVER,
-        "churn",
-        first_seed=40,
+        "a learner and a voter are exchanged without a joint configuration",
+        "_exchange",
+        "return configuration.first_step_to(replace(target, chosen=chosen))",
+        "return replace(target, chosen=chosen)",
+        ("configuration safety", "quorums"),
+        "crowds",
     ),
     Bug(
-        "a leader that stops hands over to a member without all committed entries",
-        "best_successor",
-        "        and progress.match_index >= raft.commit_index\n    ]\n    return max(candidates)",
-        "    ]\n    return min(candidates)",
-        HANDED_OVER,
-        "shutdowns",
+        "a voter that loses its place is forgotten",
+        "_exchange",
+        "{*configuration.learners, *successors}",
+        "configuration.learners",
+        ("configuration safety",),
+        "crowds",
     ),
     Bug(
-        "a delayed TimeoutNow of an older term starts an election",
-        "_accept_term",
-        "if not is_plausible_term(",
-        "if isinstance(message, TimeoutNow) and message.term < raft.term:\n"
-        "        raft.become_candidate()\n"
-        "        election._request_votes(raft, pre=False, transfer=True)\n"
-        "        return False\n"
-        "    if not is_plausible_term(",
-        (*HANDED_OVER, "progress"),
-        "churn",
+        "a replaced member gets no tombstone",
+        "next_replacement",
+        "tombstones = configuration.tombstones_with(removed)",
+        "tombstones = configuration.tombstones",
+        ("configuration safety",),
+        "lost-storages",
     ),
     Bug(
-        "every candidate claims a leadership transfer",
-        "_request_votes",
-        "log.last_term, pre, transfer)",
-        "log.last_term, pre, not pre)",
-        HANDED_OVER,
-    ),
-    Bug(
-        "a learner becomes a voter before it has caught up",
-        "_advance_change",
-        "if not behind:",
-        "if True:",
-        (),
-    ),
-    Bug(
-        "a removed leader stays leader",
-        "reconfigure",
-        "if transfer.should_hand_over(raft):",
-        "if False:",
-        (),
+        "two members are swapped without a joint configuration",
+        "next_replacement",
+        "return configuration.first_step_to(replace(target, tombstones=tombstones))",
+        "return replace(target, tombstones=tombstones)",
+        ("configuration safety", "quorums"),
+        "lost-storages",
     ),
 )

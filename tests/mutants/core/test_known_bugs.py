@@ -1,6 +1,7 @@
 """The simulator, a script or a unit test detects each known bug."""
 
 import builtins
+import logging
 from collections.abc import Mapping
 from dis import get_instructions
 from itertools import pairwise
@@ -9,9 +10,7 @@ from typing import Any
 
 import pytest
 
-from tests.scenarios.language import check
-from tests.simulation.known_bugs import Bug, inserted, place_of, plain
-from tests.simulation.mutants import (
+from tests.mutants.core.detection import (
     ALL_BUGS,
     SCRIPTS,
     SEEDS,
@@ -19,6 +18,8 @@ from tests.simulation.mutants import (
     first_failure,
     unit_test,
 )
+from tests.mutants.core.known_bugs import Bug, inserted, place_of, plain
+from tests.scenarios.language import check
 from wraft.testing import PROFILES, simulate
 
 FEW_SEEDS = 30
@@ -28,7 +29,11 @@ CLIENT_INVARIANTS = ("linearizable reads", "linearizability")
 """Any bug can break these first."""
 
 
-@pytest.mark.slow
+@pytest.fixture(autouse=True)
+def _quiet(caplog: pytest.LogCaptureFixture) -> None:
+    caplog.set_level(logging.CRITICAL, logger="wraft.core")
+
+
 @pytest.mark.parametrize("bug", ALL_BUGS, ids=lambda bug: bug.name)
 def test_a_known_bug_is_detected(bug: Bug) -> None:
     failure = first_failure(bug, FEW_SEEDS) if bug.caught_by else None
@@ -41,7 +46,6 @@ def test_a_known_bug_is_detected(bug: Bug) -> None:
     assert failure.invariant in (*bug.caught_by, *CLIENT_INVARIANTS), failure
 
 
-@pytest.mark.slow
 def test_without_a_bug_all_pass() -> None:
     with inserted(ALL_BUGS[0]):
         pass

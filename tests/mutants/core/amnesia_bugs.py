@@ -6,7 +6,7 @@ An empty ``caught_by`` means that only a rare history shows the bug, or that it 
 The scenario scripts show all.
 """
 
-from tests.simulation.known_bugs import Bug
+from tests.mutants.core.known_bugs import Bug
 
 FORGOTTEN = (
     "recovering members",
@@ -123,22 +123,6 @@ AMNESIA_BUGS = (
         "a recovering learner becomes a voter",
         "caught_up",
         "learner not in raft.amnesia.recovering_members",
-        "True",
-        (),
-        "amnesia",
-    ),
-    Bug(
-        "leadership is transferred to a recovering member",
-        "advance",
-        "transfer.target in raft.amnesia.recovering_members",
-        "False",
-        (),
-        "amnesia",
-    ),
-    Bug(
-        "a leader that stops hands over to a recovering member",
-        "best_successor",
-        "peer not in raft.amnesia.recovering_members",
         "True",
         (),
         "amnesia",

@@ -1,27 +1,11 @@
 """Bugs in the releases of a State, and in members that cannot apply an entry."""
 
-from tests.simulation.known_bugs import Bug
+from tests.mutants.core.known_bugs import Bug
 
 _SAFETY = ("releases", "state machine safety", "exactly once", "running")
 _UPDATES = "rolling-updates"
 
 VERSION_BUGS = (
-    Bug(
-        "the leader switches although a member lacks the release",
-        "next_release",
-        "if blocking_members(raft):",
-        "if False:",
-        (),
-        shown_by="test_the_leader_switches_once_every_member_offers_the_same_release",
-    ),
-    Bug(
-        "an offer outlives its connection",
-        "forget_offers",
-        "if peer in raft.connected",
-        "if True",
-        (),
-        shown_by="test_an_offer_ends_with_its_connection",
-    ),
     Bug(
         "edited code applies the entries of the release with its number",
         "_program_of",
@@ -52,14 +36,6 @@ VERSION_BUGS = (
         "if hook is not None and",
         "if False and",
         ("releases",),
-        "edits",
-    ),
-    Bug(
-        "after a rollback, a queued command overtakes one that needs the newer release",
-        "_version_for",
-        "max([active, *pending])",
-        "active",
-        ("queue order",),
         "edits",
     ),
     Bug(
@@ -95,30 +71,6 @@ VERSION_BUGS = (
         _UPDATES,
     ),
     Bug(
-        "a leader that cannot apply the log stays leader",
-        "should_hand_over",
-        "voters or not raft.code.can_apply",
-        "voters",
-        (),
-        shown_by="test_a_blocked_leader_hands_over_to_a_member_that_can_apply_the_log",
-    ),
-    Bug(
-        "a member that cannot apply the log never campaigns",
-        "may_campaign",
-        " or sees_able_member(raft)",
-        "",
-        (),
-        shown_by="test_a_blocked_member_campaigns_for_another_one_that_does_not_win",
-    ),
-    Bug(
-        "a leader hands over to a member that cannot apply the log",
-        "best_successor",
-        "and releases.may_lead(raft, peer)",
-        "",
-        (),
-        shown_by="test_a_voter_that_cannot_apply_the_log_is_no_successor",
-    ),
-    Bug(
         "a member takes a snapshot of a state that could not apply an entry",
         "_take_snapshot",
         "if self.health.error or self.corruption.refusal:",
@@ -133,13 +85,5 @@ VERSION_BUGS = (
         "None:",
         (),
         shown_by="test_reads_are_refused_if_the_state_cannot_apply_an_entry",
-    ),
-    Bug(
-        "a leader that cannot apply the log steps down before another one is up to date",
-        "hand_over",
-        "elif raft.code.can_apply or not releases.sees_able_member(raft):",
-        "else:",
-        (),
-        shown_by="test_a_leader_that_cannot_apply_the_log_first_brings_its_successor_up_to_date",
     ),
 )

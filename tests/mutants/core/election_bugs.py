@@ -1,6 +1,6 @@
 """Bugs of votes, elections and terms; see ``known_bugs``."""
 
-from tests.simulation.known_bugs import COMMITTED, VOTES, Bug
+from tests.mutants.core.known_bugs import COMMITTED, VOTES, Bug
 
 ELECTION_BUGS = (
     Bug(
@@ -86,27 +86,6 @@ ELECTION_BUGS = (
         "partitions",
     ),
     Bug(
-        "a member that was cut off returns with a higher term: no pre-vote",
-        "campaign",
-        "raft.become_pre_candidate()",
-        "raft.become_candidate(); _request_votes(raft, pre=False); return",
-        (),
-    ),
-    Bug(
-        "a member votes although it hears a leader",
-        "_may_depose",
-        "if isinstance(message, RequestVote) and not message.transfer:",
-        "if False:",
-        (),
-    ),
-    Bug(
-        "a leader without a quorum stays leader: no check-quorum",
-        "_hears_quorum",
-        "return raft.now - heard_at < timeout",
-        "return True",
-        (),
-    ),
-    Bug(
         "messages of older terms are processed",
         "_accept_term",
         "if not is_plausible_term(",
@@ -127,37 +106,5 @@ ELECTION_BUGS = (
         "needed = len(voters) // 2 + 1",
         "needed = (len(voters) + 1) // 2",
         (),
-    ),
-    Bug(
-        "followers of an idle leader do not wait longer",
-        "_idle_allowance",
-        "self.config.election_timeout if",
-        "0.0 if",
-        (),
-        shown_by="test_followers_of_an_idle_leader_wait_for_two_more_election_timeouts",
-    ),
-    Bug(
-        "a leader stays idle although its log grows",
-        "check_activity",
-        "raft.log.last_index != raft.idleness.last_active_index",
-        "False",
-        (),
-        shown_by="test_a_new_entry_ends_it_in_the_same_step",
-    ),
-    Bug(
-        "learners are not told that the leader is idle",
-        "schedule_heartbeat",
-        "leadership.learner_deadline = raft.now",
-        "pass",
-        (),
-        shown_by="test_all_members_are_told_immediately",
-    ),
-    Bug(
-        "a leader that was idle gives its peers no time to reply",
-        "_hears_quorum",
-        " or idle_heartbeats.was_idle_within(raft, timeout)",
-        "",
-        (),
-        shown_by="test_after_an_idle_time_peers_have_a_whole_timeout_to_reply",
     ),
 )

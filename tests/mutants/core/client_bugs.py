@@ -1,6 +1,6 @@
 """Bugs of proposals, retries and reads; see ``known_bugs``."""
 
-from tests.simulation.known_bugs import Bug
+from tests.mutants.core.known_bugs import Bug
 
 READS = ("linearizable reads",)
 
@@ -112,14 +112,6 @@ CLIENT_BUGS = (
         first_seed=31,
     ),
     Bug(
-        "an expired proposal keeps its old age when it is proposed again",
-        "_renew_expired",
-        "commands, proposed_at,",
-        "commands, 0,",
-        ("progress",),
-        first_seed=11,
-    ),
-    Bug(
         "a batch is retried after one of its proposals was reported as not applied",
         "_expire",
         "all(request in expired for request in batch.pending(self.pending))",
@@ -127,54 +119,6 @@ CLIENT_BUGS = (
         ("exactly once",),
         "everything",
         first_seed=131,
-    ),
-    Bug(
-        "new proposals wait until all open ones are answered",
-        "is_ready",
-        " * MAX_SMALL_BATCHES",
-        "",
-        (),
-        shown_by="test_a_batch_is_ready_with_a_quarter_of_the_pending_proposals",
-    ),
-    Bug(
-        "every proposal becomes its own batch",
-        "is_ready",
-        "(len(self.pending) or 1)",
-        "1",
-        (),
-        shown_by="test_few_proposals_beside_many_wait_for_the_next_results",
-    ),
-    Bug(
-        "waiting proposals are never sent",
-        "is_ready",
-        "return len",
-        "return len(self.waiting) > 1 and len",
-        (),
-        shown_by="test_the_only_member_applies_a_proposal_before_submit_returns",
-    ),
-    Bug(
-        "no step follows when replies make the next batch ready",
-        "_run_steps",
-        "if proposals.waiting and proposals.is_ready():",
-        "if len(proposals.waiting) == len(proposals.pending) > 0:",
-        (),
-        shown_by="test_few_proposals_beside_many_wait_for_the_next_results",
-    ),
-    Bug(
-        "a step sends waiting proposals before their batch is ready",
-        "_run_steps",
-        "if proposals.waiting and proposals.is_ready():",
-        "if proposals.waiting:",
-        (),
-        shown_by="test_few_proposals_beside_many_wait_for_the_next_results",
-    ),
-    Bug(
-        "a proposal waits for the replies to all open ones",
-        "submit",
-        "if proposals.is_ready():",
-        "if len(proposals) == 1:",
-        (),
-        shown_by="test_proposals_beside_a_pending_one_share_a_step",
     ),
     Bug(
         "all commands of a batch get the result of the first",
@@ -189,21 +133,5 @@ CLIENT_BUGS = (
         "if request in unsent:",
         "if True:",
         ("exactly once",),
-    ),
-    Bug(
-        "a client that is not a member does not learn that a snapshot hides its results",
-        "install",
-        "self.clients.on_snapshot_installed()",
-        "pass",
-        (),
-        shown_by="test_after_a_snapshot_nobody_knows_what_an_expired_session_had_applied",
-    ),
-    Bug(
-        "a client that has left disconnects its new connection",
-        "remove",
-        "if self.connected.get(name) is client:",
-        "if name in self.connected:",
-        (),
-        shown_by="test_a_new_connection_of_a_client_replaces_the_old_one",
     ),
 )

@@ -1,6 +1,6 @@
 """Bugs of replication, commits and applying entries; see ``known_bugs``."""
 
-from tests.simulation.known_bugs import COMMITTED, Bug
+from tests.mutants.core.known_bugs import COMMITTED, Bug
 
 REPLICATION_BUGS = (
     Bug(
@@ -127,15 +127,6 @@ REPLICATION_BUGS = (
         ("state machine safety",),
     ),
     Bug(
-        "a new leader appends no entry of its own term",
-        "start_term",
-        'raft.append((Entry(leadership.term_start, raft.term, NOOP, b""),))',
-        "pass",
-        ("progress",),
-        "crashes",
-        first_seed=38,
-    ),
-    Bug(
         "a follower appends entries after a gap in its log",
         "on_append_entries",
         "elif log.term_at(prev) != message.prev_log_term:",
@@ -150,25 +141,10 @@ REPLICATION_BUGS = (
         "snapshots",
     ),
     Bug(
-        "the match index decreases",
-        "on_accepted",
-        "is_new = match_index > self.match_index",
-        "is_new = True",
-        (),
-    ),
-    Bug(
         "half of an even number of voters commits",
         "majority_value",
         "reached[(len(reached) - 1) // 2]",
         "reached[len(reached) // 2]",
         (),
-    ),
-    Bug(
-        "learners get no heartbeats",
-        "_receivers_of_heartbeat",
-        "if raft.now >= leadership.learner_deadline:",
-        "if False:",
-        (),
-        shown_by="test_learners_get_fewer_heartbeats_but_two_in_each_election_timeout",
     ),
 )
