@@ -186,16 +186,8 @@ async def test_a_wrong_call_is_refused(tmp_path: Path) -> None:
 async def test_webrtc_without_aiortc_says_what_to_install(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setitem(sys.modules, "aioice.ice", None)
+    monkeypatch.setitem(sys.modules, "aiortc", None)
     with pytest.raises(InvalidConfig, match=r"install wraft\[webrtc\]"):
-        await LocalCluster(Counter, directory=tmp_path, transport="webrtc").__aenter__()
-
-
-async def test_webrtc_with_only_loopback_says_how_to_add_an_address(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("aioice.ice.get_host_addresses", lambda **_: [])
-    with pytest.raises(InvalidConfig, match="ip address add"):
         await LocalCluster(Counter, directory=tmp_path, transport="webrtc").__aenter__()
 
 

@@ -7,6 +7,7 @@ A `ChromiumProcess` is a Chromium as users run it: it throttles hidden pages, an
 from __future__ import annotations
 
 import os
+import socket
 import subprocess
 import time
 from pathlib import Path
@@ -14,6 +15,16 @@ from shutil import which
 from typing import Any
 
 from tools.harness.processes import kill_tree
+
+
+def _has_default_route() -> bool:
+    with socket.socket(type=socket.SOCK_DGRAM) as probe:
+        return probe.connect_ex(("203.0.113.1", 9)) == 0  # This sends nothing.
+
+
+_WEBRTC_OVER_LOOPBACK = ("--allow-loopback-in-peer-connection", "--use-fake-ui-for-media-stream")
+"""Chromium uses only the default route for WebRTC, unless the page may use the microphone. Users
+do not have these options, so they are only for machines without a network."""
 
 CHROMIUM = which("chromium") or which("chromium-browser") or which("google-chrome")
 FIREFOX = which("firefox-esr") or which("firefox")
@@ -28,6 +39,7 @@ CHROMIUM_ARGUMENTS = (
     # This turns off the heap profiler, which Chromium 156 enables in a small share of its launches.
     # It can crash a page by reading past a JSPI stack, on which Pyodide's own event loop runs.
     "--enable-benchmarking",
+    *(() if _has_default_route() else _WEBRTC_OVER_LOOPBACK),
 )
 
 STORAGE_TYPES = "cache_storage,cookies,file_systems,indexeddb,local_storage,service_workers"

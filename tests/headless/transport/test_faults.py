@@ -128,11 +128,11 @@ async def test_an_invalid_sdp_is_a_failed_attempt(make_member: MakeMember) -> No
     await check_messages(one, two)
 
 
-async def test_a_machine_without_a_network_reports_it(
+async def test_a_member_that_cannot_open_a_socket_reports_it(
     make_member: MakeMember, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(aioice.ice, "get_host_addresses", lambda **_: [])
+    monkeypatch.setattr(aioice.ice, "get_host_addresses", lambda **_: ["203.0.113.77"])  # not ours
     one, two = make_member(1), make_member(2)
     await one.start()
     await two.start()
-    await failure(one, "no network address")
+    await failure(one, "cannot open a UDP socket")

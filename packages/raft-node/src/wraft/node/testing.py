@@ -10,11 +10,14 @@ The members use real connections and SQLite journals, as in production. With pyt
 from __future__ import annotations
 
 import asyncio
+import errno
 import inspect
 import os
+import socket
 import time
 from collections.abc import Awaitable, Callable, Iterable
 from contextlib import AsyncExitStack, ExitStack
+from importlib.util import find_spec
 from pathlib import Path
 from types import TracebackType
 from typing import Any, Final, Generic, Literal, Protocol, Self, TypeVar, cast
@@ -142,11 +145,12 @@ class LocalCluster(Generic[S_co]):
     async def __aenter__(self) -> Self:
         """Start all members, and wait until the cluster is complete.
 
-        :raises InvalidConfig: WebRTC is not installed, or this machine has no address for it
+        :raises InvalidConfig: WebRTC is not installed, or the loopback interface is down
         :raises WaitTimedOut: it was not complete in time
         """
         if self._server is not None:
             _check_webrtc()
+        _check_loopback()
         try:
             for server in filter(None, (self._server, *self._keepers)):
                 await self._servers.enter_async_context(server)
@@ -505,18 +509,23 @@ class BlockingLocalCluster(Generic[S_co]):
 
 
 def _check_webrtc() -> None:
-    """Fail immediately: without an address, the members would keep retrying until the timeout."""
-    try:
-        from aioice.ice import get_host_addresses  # noqa: PLC0415  an optional dependency
-    except ModuleNotFoundError as error:
+    if find_spec("aiortc") is None:
         raise InvalidConfig(
             'transport="webrtc" needs aiortc: install wraft[webrtc], see docs/how_to/install.md'
-        ) from error
-    if not get_host_addresses(use_ipv4=True, use_ipv6=True):
-        raise InvalidConfig(
-            'transport="webrtc" needs an IP address other than 127.0.0.1, which aiortc ignores. '
-            "On Linux, add one with: sudo ip address add 192.0.2.1/32 dev lo"
         )
+
+
+def _check_loopback() -> None:
+    """Fail immediately, because the members would keep retrying until the timeout."""
+    try:
+        with socket.socket(type=socket.SOCK_DGRAM) as probe:
+            probe.connect(("127.0.0.1", 9))  # This looks up the route, and sends nothing.
+    except OSError as error:
+        if error.errno == errno.ENETUNREACH:
+            raise InvalidConfig(
+                "the loopback interface is down, as in a new network namespace. "
+                "Enable it with: ip link set lo up"
+            ) from error
 
 
 def _holds(condition: Callable[[], object]) -> bool:

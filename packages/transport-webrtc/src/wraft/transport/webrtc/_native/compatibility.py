@@ -40,6 +40,7 @@ _INTERNALS: Final = {
         "_query_consent_task",
         "_queue",
         "_remote_candidates",
+        "get_component_candidates",
     ],
     "aioice.ice:StunProtocol": ["send_stun", "transactions"],
     "aioice.stun": ["parse_message"],

@@ -21,6 +21,7 @@ from wraft.transport.webrtc._native.corrections import (
     SizeLimit,
     close_connection,
     enlarge_buffers,
+    fall_back_to_loopback,
 )
 from wraft.transport.webrtc._signalling.signals import Candidate
 
@@ -56,6 +57,7 @@ class NativeConnection:
         self._channel.bufferedAmountLowThreshold = LOW_THRESHOLD
         self._association = CorrectedAssociation.install(self._connection)
         SizeLimit.install(self._association)
+        fall_back_to_loopback(self._association)
         self._checks = IceChecks.of(self._association)
         self._connection.on("connectionstatechange", self._on_state)
         self._connection.on("datachannel", lambda _: self._on_message(_INVALID_FRAME))
@@ -155,7 +157,7 @@ class NativeConnection:
         self._checks.start()
         sdp = self._connection.localDescription.sdp
         if "\na=candidate:" not in sdp:
-            raise OSError("this machine has no network address other than the loopback address")
+            raise OSError("cannot open a UDP socket on any address of this machine")
         if self._relay is not None and " typ relay" not in sdp:
             # aiortc does not report which of the two it was.
             self._peering.hint = (

@@ -112,6 +112,20 @@ class CorrectedAssociation(RTCSctpTransport):
 # ----------------------------------------------------------------------------------- ICE (RFC 8445)
 
 
+def fall_back_to_loopback(association: RTCSctpTransport) -> None:
+    """Offer 127.0.0.1 if the machine has no other address, so that its members can still connect.
+
+    aioice never gathers a loopback candidate, as RFC 8445, section 5.1.1.1, requires.
+    """
+    ice: Any = association.transport.transport._connection
+    gather = ice.get_component_candidates
+
+    def gather_with_fallback(component: int, addresses: list[str], **options: Any) -> Any:
+        return gather(component, addresses or ["127.0.0.1"], **options)
+
+    ice.get_component_candidates = gather_with_fallback
+
+
 CHECK_INTERVAL = 1.0
 """Seconds between two repetitions."""
 
