@@ -12,8 +12,9 @@ APPS := apps/todo apps/booking $(filter-out apps/todo apps/booking apps/visualiz
 PAGES := $(APPS) $(patsubst %/pyproject.toml,%,$(wildcard examples/*/pyproject.toml)) tests/browser/shell/counter tests/chaos/app
 CHECKED := $(wildcard packages apps examples tests tools benchmarks)
 PORT ?=
-# Non-browser tests mostly wait for processes or the network, so run two workers per CPU.
-WORKERS ?= $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
+CPUS := $(shell getconf _NPROCESSORS_ONLN)
+# The slower tests mostly wait for processes or the network, so run two workers per CPU.
+WORKERS ?= $(shell echo $$((2 * $(CPUS))))
 # The directories with browser tests. Listing them speeds up test collection.
 IN_BROWSERS := tests/browser tests/deploy
 # These tests are async, so they cannot share a process with those in which Playwright runs an event loop.
@@ -24,11 +25,12 @@ ALONE := tests/browser/cluster/test_hidden_window.py
 AT_THE_QUOTA := tests/headless/test_quota.py::test_snapshots_at_the_quota_cause_no_election
 # Even `make -n` executes a line that mentions $(MAKE), which would run the tests on that line.
 SUBMAKE := $(MAKE)
-QUICK := not slow and not nightly
 # An event loop can swallow pytest-timeout's exception, in which case faulthandler kills the worker.
 PYTEST := $(BIN)/pytest --dist worksteal --durations 10 \
     -o faulthandler_timeout=1250 -o faulthandler_exit_on_timeout=true
 REPORT_TIME = trap 'echo "== make $@ took $$((SECONDS / 60)) min $$((SECONDS % 60)) s, without installation"' EXIT
+QUICK_TESTS = echo "== Running the quick tests that need no browser"; \
+    $(PYTEST) --ignore tests/browser -n $$(($(CPUS) + 1)) --maxprocesses 8
 TESTS ?= -m "not browser and not nightly"
 RUN_SEED := $(or $(SEED),$(shell echo $$((RANDOM * 32768 + RANDOM))))
 SEEDS ?= 100000
@@ -105,27 +107,28 @@ verify: python ## check style, types and import rules; changes nothing
 	@$(BIN)/python -m tools.purity
 
 .PHONY: quick
-quick: python npm verify ## run verify and the fast tests, without browsers
-	@echo "== Running the tests that need no browser"
-	@$(PYTEST) -m "$(QUICK) and not browser" -n $(WORKERS)
+quick: verify ## run verify and the quick tests, without a browser
+	@$(QUICK_TESTS)
 
 .PHONY: test
-test: python npm chromium ## run verify and the fast tests, including those in real browsers
+test: python npm chromium ## run verify and the quick tests, including an aiortc cluster and three real windows
 	@$(REPORT_TIME); \
-	$(SUBMAKE) --jobs 2 verify test-preparation; \
-	echo "== Running the tests that need no browser"; \
-	$(PYTEST) -m "$(QUICK) and not browser" -n $(WORKERS); \
-	echo "== Running the tests in real browsers, three at a time"; \
-	$(PYTEST) $(IN_BROWSERS) -m "$(QUICK) and browser" -n 3
+	$(SUBMAKE) --jobs 2 test-windows verify compile-tests; \
+	$(QUICK_TESTS)
 
-# Otherwise every worker would compile the tests and build the site. This runs alongside mypy.
-.PHONY: test-preparation
-test-preparation: python npm
-	@$(BIN)/python -c "from tests.browser.site import build_all; build_all()" >/dev/null
-	@$(BIN)/pytest --collect-only --quiet >build/collected.txt || { tail -n 40 build/collected.txt; exit 1; }
+# These two run alongside verify, which uses only one CPU.
+.PHONY: test-windows compile-tests
+test-windows: python npm chromium
+	@echo "== Building todo, and testing three Chromium windows that lose their leader"
+	@output=$$($(PYTEST) tests/browser/cluster/test_three_windows.py -m "not slow and not nightly") || \
+	    { echo "$$output"; exit 1; }; echo "== Three windows:$$(tail -n 1 <<<"$$output" | tr -d =)"
+
+# Otherwise every worker would compile them.
+compile-tests: python
+	@output=$$($(BIN)/pytest --ignore tests/browser --collect-only -qq) || { tail -n 40 <<<"$$output"; exit 1; }
 
 .PHONY: test-integration
-test-integration: python npm browser relays hosts servers ## run the slower tests: known bugs, process clusters, tutorials, multi-window scenarios
+test-integration: python npm browser relays hosts servers ## run the slower tests: installation, process clusters, tutorials, deployment, multi-window scenarios
 	@$(REPORT_TIME); failed=0; \
 	echo "== Running the integration tests that need no browser"; \
 	$(PYTEST) -m "slow and not nightly and not browser" -n $(WORKERS) || failed=1; \

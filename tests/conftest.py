@@ -1,5 +1,7 @@
 """Settings of all tests."""
 
+from __future__ import annotations
+
 import gc
 import os
 import signal
@@ -7,13 +9,17 @@ from collections import Counter
 from collections.abc import Generator, Iterator
 from itertools import chain
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import pytest
 from hypothesis import HealthCheck, configuration, settings
 
+from tests import tiers
 from tests.virtual_time import TimerLoop, virtual_time
-from tools.harness.mosquitto import PROGRAM, Mosquitto
-from tools.harness.postgresql import PROGRAMS, Postgresql
+
+if TYPE_CHECKING:  # Their fixtures import them, because Windows cannot.
+    from tools.harness.mosquitto import Mosquitto
+    from tools.harness.postgresql import Postgresql
 
 BROWSER_TESTS = Path(__file__).parent / "browser"
 VIRTUAL_TIME_TESTS = (Path(__file__).parent / "unit", Path(__file__).parent / "conformance")
@@ -79,6 +85,8 @@ def no_collection() -> Iterator[None]:
 @pytest.fixture
 def broker(tmp_path: Path) -> Iterator[Mosquitto]:
     """A new MQTT broker, which the test may kill."""
+    from tools.harness.mosquitto import PROGRAM, Mosquitto
+
     if PROGRAM is None:
         pytest.skip("no mosquitto: `tools/prepare.sh relays` installs it")
     made = Mosquitto(tmp_path)
@@ -90,6 +98,8 @@ def broker(tmp_path: Path) -> Iterator[Mosquitto]:
 @pytest.fixture(scope="session")
 def postgresql() -> Iterator[Postgresql]:
     """One server for all tests. Each takes a `new_database`."""
+    from tools.harness.postgresql import PROGRAMS, Postgresql
+
     if PROGRAMS is None:
         pytest.skip("no PostgreSQL: `tools/prepare.sh servers` installs it")
     with Postgresql() as server:
@@ -162,17 +172,37 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
         terminalreporter.write("".join(f"{figure}\n" for figure in figures))
 
 
+def pytest_report_header(config: pytest.Config) -> str | None:
+    if tiers.wants_quick_tier(config):
+        return "tier: quick (to run other tests, name them, or use -m slow or -m nightly)"
+    return None
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """Save the time to import modules whose tests would all be deselected."""
+    if tiers.wants_quick_tier(config) and not tiers.has_quick_tests(collection_path):
+        return True
+    return None
+
+
 @pytest.hookimpl(wrapper=True)
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> Iterator[None]:
-    """Mark browser tests, and run them last. Their repetitions in Firefox are nightly.
+def pytest_collection_modifyitems(
+    config: pytest.Config, items: list[pytest.Item]
+) -> Iterator[None]:
+    """Assign each test to its tier, and run the browser tests last.
 
     Once used, Playwright's synchronous interface keeps an event loop running in the main thread. So
     no async test could start after them.
     """
     for item in items:
-        if BROWSER_TESTS in item.path.parents:
+        if item.path.is_relative_to(BROWSER_TESTS):
             item.add_marker(pytest.mark.browser)
+        if not tiers.has_quick_tests(item.path):
+            item.add_marker(pytest.mark.slow)
         if "[firefox" in item.name and not item.get_closest_marker("firefox_in_ci"):
             item.add_marker(pytest.mark.nightly)
+    if tiers.wants_quick_tier(config):
+        config.hook.pytest_deselected(items=[item for item in items if not tiers.is_quick(item)])
+        items[:] = filter(tiers.is_quick, items)
     yield  # pytest deselects tests, and groups those of one browser
     items.sort(key=lambda item: "playwright" in getattr(item, "fixturenames", ()))

@@ -45,9 +45,14 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> Iterator[None]:
 
 @pytest.fixture(scope="session")
 def browser_type_launch_args(
-    browser_type_launch_args: dict[str, Any], browser_name: str
+    browser_type_launch_args: dict[str, Any], browser_name: str, browser_type: BrowserType
 ) -> dict[str, Any]:
-    return {**browser_type_launch_args, **browser_options(browser_name)}
+    if not (ROOT / "node_modules").is_dir():
+        pytest.skip("the npm packages of the pages are not installed: run `make npm`")
+    options = browser_options(browser_name)
+    if "executable_path" not in options and not Path(browser_type.executable_path).exists():
+        pytest.skip("Chromium is not installed: run `make chromium`")
+    return {**browser_type_launch_args, **options}
 
 
 @pytest.fixture(scope="session")

@@ -87,14 +87,23 @@ class Site:
 
 
 def build_all() -> Path:
-    """Build the site that all browser tests share, once for all workers of a test run."""
-    folder = ROOT / "build/test-site"
+    """Build the site that most browser tests share."""
+    return _build_once(ROOT / "build/test-site", *APPS)
+
+
+def build_todo() -> Path:
+    """Build a site with only the todo app, which takes half as long."""
+    return _build_once(ROOT / "build/test-todo", "apps/todo")
+
+
+def _build_once(folder: Path, *apps: str) -> Path:
+    """Build a site once for all workers of a test run."""
     stamp, run = folder.with_suffix(".run"), os.environ.get("PYTEST_XDIST_TESTRUNUID", "")
     folder.parent.mkdir(exist_ok=True)
     with stamp.open("a") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not run or stamp.read_text() != run:
-            build_site(folder, *APPS)
+            build_site(folder, *apps)
             stamp.write_text(run)
     return folder
 

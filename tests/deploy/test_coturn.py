@@ -15,7 +15,7 @@ from tools.harness.introducer import IntroducerProcess, turn_secret_options
 from tools.harness.ports import free_ports
 from wraft.introducer import IceServers
 
-pytestmark = [needs_coturn, pytest.mark.slow]
+pytestmark = needs_coturn
 
 
 def test_the_turn_server_serves_many_members_concurrently(tmp_path: Path) -> None:

@@ -15,8 +15,6 @@ from tools.harness.ports import free_ports
 from tools.harness.postgresql import Postgresql
 from wraft.transport.keeper._frames import Peers
 
-pytestmark = pytest.mark.slow
-
 ROOMS = range(16)
 
 

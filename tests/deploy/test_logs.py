@@ -18,8 +18,6 @@ from tools.harness.certificates import self_signed
 from tools.harness.ports import free_ports
 from tools.harness.processes import kill_tree
 
-pytestmark = pytest.mark.slow
-
 TARGETS = (
     "/todo/%3Fshared%23SECRET/",
     "/todo/?shared%23SECRET/",

@@ -24,7 +24,7 @@ from tests.deploy.web_servers import Setup
 from tools.harness.demo import Demo
 from tools.harness.repository import ROOT
 
-pytestmark = pytest.mark.browser
+pytestmark = [pytest.mark.browser, pytest.mark.timeout(900)]  # The first build with brotli is slow.
 
 expect.set_options(timeout=TIMEOUT)
 
@@ -39,13 +39,11 @@ def form_cluster(context: BrowserContext, app: str) -> list[Window]:
 
 
 @pytest.fixture
-def guided(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Setup]:
+def guided(tmp_path: Path) -> Iterator[Setup]:
     """Run the commands of the guide's steps in a copy of what they need of the repository."""
     steps = GUIDE.read_text().partition("\n## ")[0]
     commands = "".join(re.findall(r"```sh\n(.*?)```", steps, re.DOTALL))
     functions = 'docker() { echo "$@" > docker-arguments; }\n'
-    if not request.node.get_closest_marker("nightly"):  # The first build with brotli takes long.
-        functions += 'wraft() { command wraft "$@" --local; }\n'
     (tmp_path / "apps").symlink_to(ROOT / "apps")
     folder = tmp_path / "deploy/containers"
     folder.mkdir(parents=True)
@@ -62,7 +60,6 @@ def guided(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Setup]:
         yield setup
 
 
-@pytest.mark.slow
 def test_the_guide_leads_to_a_list_that_a_friend_opens_later(
     guided: Setup, playwright: Playwright
 ) -> None:
@@ -86,7 +83,6 @@ def test_the_guide_leads_to_a_list_that_a_friend_opens_later(
     assert ann.errors + ben.errors == []
 
 
-@pytest.mark.nightly
 def test_the_guide_leads_to_todo_and_bench_on_three_hosts(
     guided: Setup, playwright: Playwright
 ) -> None:

@@ -17,8 +17,6 @@ from tests.documents import OURS, blocks
 from tests.headless.readme import run_commands
 from tools.harness.repository import ROOT
 
-pytestmark = pytest.mark.slow
-
 
 def readme(package: str, language: str = "python") -> list[str]:
     found = blocks(OURS[package] / "README.md", language)
@@ -26,7 +24,6 @@ def readme(package: str, language: str = "python") -> list[str]:
     return found
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize(
     "packages",
     [
@@ -159,14 +156,25 @@ assert durability_of(new_key(Durability.DISK)) is Durability.DISK
 }
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize("packages", PROGRAMS)
 def test_a_package_works_alone(packages: str, install: Install) -> None:
     find_fakes = f"import sys; sys.path.append({str(ROOT)!r})\n"
     install(*packages.split()).python(find_fakes + PROGRAMS[packages])
 
 
-@pytest.mark.nightly
+@pytest.mark.parametrize(
+    "folder, module",
+    [
+        ("raft-core", "wraft.core"),
+        ("transport-webrtc", "wraft.transport.webrtc"),
+        ("storage-localstorage", "wraft.storage.localstorage"),
+        ("introducer", "wraft.introducer"),
+    ],
+)
+def test_pip_installs_a_package_from_its_folder(folder: str, module: str, install: Install) -> None:
+    install(str(ROOT / "packages" / folder)).python(f"from {module} import *")
+
+
 def test_the_extras_of_wraft_bring_their_commands_and_modules(install: Install) -> None:
     environment = install("wraft[introducer,keeper,testing,web,webrtc]")
     for command in ("run", "web", "introducer"):
@@ -174,7 +182,6 @@ def test_the_extras_of_wraft_bring_their_commands_and_modules(install: Install) 
     environment.python("import aiortc, pytest, uv, wraft.testing")
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize(
     "source", ["deploy/containers/Containerfile", "docs/how_to/host_a_page.md"]
 )

@@ -110,7 +110,6 @@ def test_no_package_owns_a_namespace(namespace: str, wheels: dict[str, Path]) ->
 
 
 @pytest.mark.parametrize("name", sorted(PROJECTS.keys() - {"wraft"}))  # that one has no code
-@pytest.mark.slow
 def test_a_package_can_be_imported_alone(
     name: str, wheels: dict[str, Path], tmp_path: Path
 ) -> None:
@@ -134,7 +133,6 @@ def test_a_package_can_be_imported_alone(
     assert printed.strip() == str(package)
 
 
-@pytest.mark.slow
 def test_a_package_declares_what_it_imports() -> None:
     """Also in functions, and also what another dependency happens to bring."""
     owners = {top: set(map(canonicalize_name, of)) for top, of in packages_distributions().items()}

@@ -8,7 +8,6 @@ from tests.docs.follow import run_block
 from wraft.node.testing import MakeCluster
 
 
-@pytest.mark.slow
 @pytest.mark.anyio
 async def test_the_bot_gets_old_and_new_items(
     raft_cluster: MakeCluster, monkeypatch: pytest.MonkeyPatch

@@ -15,12 +15,10 @@ DOCS = Path(__file__).resolve().parents[2] / "docs"
 THREE_SERVERS = (DOCS / "tutorials/three_servers.md").read_text()
 
 
-@pytest.mark.slow
 def test_a_cluster_in_a_pytest(tmp_path: Path) -> None:
     follow((DOCS / "tutorials/pytest.md").read_text(), tmp_path)
 
 
-@pytest.mark.slow
 @pytest.mark.timeout(900)  # Two builds with brotli. `follow` fails sooner if one of them hangs.
 def test_a_page_of_your_own(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     # Share the checkout's cache, instead of downloading and compiling everything again.
@@ -28,7 +26,6 @@ def test_a_page_of_your_own(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> 
     follow((DOCS / "tutorials/web_page.md").read_text(), tmp_path)
 
 
-@pytest.mark.slow
 def test_the_readme(tmp_path: Path) -> None:
     follow((DOCS.parent / "README.md").read_text(), tmp_path)
     visit = Visit(runpy.run_path(str(tmp_path / "work/seats/src/seats/page.py"))["app"])
@@ -37,12 +34,10 @@ def test_the_readme(tmp_path: Path) -> None:
     assert "B: Ann" in ben.text
 
 
-@pytest.mark.slow
 def test_three_servers(tmp_path: Path) -> None:
     follow(THREE_SERVERS, tmp_path, {":740": f":{free_tens()}"})
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ["backup", "lost_majority", "rotate_the_key"])
 def test_a_page_that_continues_three_servers(name: str, tmp_path: Path) -> None:
     begin, _, _ = THREE_SERVERS.partition("\n## 3")
@@ -62,12 +57,10 @@ def test_django(tmp_path: Path) -> None:
     follow(begin + (DOCS / "how_to/django.md").read_text(), tmp_path)
 
 
-@pytest.mark.slow
 def test_skip_an_entry(tmp_path: Path) -> None:
     follow((DOCS / "how_to/skip_an_entry.md").read_text(), tmp_path, {":740": f":{free_tens()}"})
 
 
-@pytest.mark.slow
 def test_the_program_of_the_front_page(tmp_path: Path) -> None:
     (program,) = blocks(DOCS / "index.md", "python")
     outcomes, output = run_pytest(tmp_path, conftest=CONFTEST, test_front_page=program)

@@ -7,14 +7,10 @@ import shutil
 import textwrap
 from pathlib import Path
 
-import pytest
-
 from tests.examples.services import running
 from tests.waiting import wait_until
 from tools.harness.ports import free_tens
 from tools.harness.repository import ROOT
-
-pytestmark = pytest.mark.slow
 
 EXAMPLE = ROOT / "examples/ci_cluster"
 

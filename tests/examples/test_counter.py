@@ -7,14 +7,11 @@ import subprocess
 import sys
 from pathlib import Path
 
-import pytest
-
 from tests.documents import blocks
 from tools.harness.ports import free_tens
 from tools.harness.repository import ROOT
 
 
-@pytest.mark.slow
 def test_all_processes_show_the_number(tmp_path: Path) -> None:
     (commands,) = blocks(ROOT / "examples/counter/README.md", "sh")
     commands = commands.replace("740", str(free_tens()))

@@ -11,8 +11,6 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from threading import Event, Thread
 
-import pytest
-
 from tests.examples.services import Service, service
 from tests.waiting import wait_until
 from wraft.coordination import BlockingCluster, Coordination
@@ -65,7 +63,6 @@ def price(web: Service) -> float | None:
         return None
 
 
-@pytest.mark.slow
 def test_workers_share_a_setting_and_one_of_them_asks_the_supplier(tmp_path: Path) -> None:
     with (
         supplier() as server,

@@ -53,7 +53,6 @@ def request(url: str, value: str | None = None) -> str:
         return str(answer.read().decode())
 
 
-@pytest.mark.slow
 def test_three_servers_have_one_content(tmp_path: Path) -> None:
     (commands,) = blocks(ROOT / "examples/key_value/README.md", "sh")
     names = sorted({*re.findall(r"\b(?:74|80)0\d\b", commands)})

@@ -17,8 +17,6 @@ from random import Random
 from urllib.error import HTTPError
 from urllib.request import Request, urlopen
 
-import pytest
-
 from tests.documents import blocks
 from tests.examples.services import Service, running
 from tests.headless.processes import TIMEOUT
@@ -116,7 +114,6 @@ class Buyers:
         wait_until(is_answered)
 
 
-@pytest.mark.slow
 def test_it_sells_out_through_a_crash_and_a_rolling_update(tmp_path: Path) -> None:
     (command,) = blocks(ROOT / "examples/ticket_shop/README.md", "sh")
     shop = shutil.copytree(ROOT / "examples/ticket_shop", tmp_path / "copy/ticket_shop")

@@ -18,7 +18,7 @@ def introducer_process() -> Iterator[IntroducerProcess]:
     process.kill()
 
 
-@pytest.fixture(scope="session", params=["webrtc", pytest.param("tcp", marks=pytest.mark.slow)])
+@pytest.fixture(scope="session", params=["webrtc", "tcp"])
 def introducer_url(request: pytest.FixtureRequest) -> str:
     """The address of an introducer, or "" for members that use TCP. All scenarios run with both."""
     if request.param == "tcp":

@@ -6,12 +6,8 @@ import os
 import sys
 from typing import Any
 
-import pytest
-
 from tests.headless.processes import Cluster, MemberProcess, wraft
 from tests.waiting import wait_until
-
-pytestmark = pytest.mark.slow
 
 
 def logged(member: MemberProcess, kind: str) -> dict[str, Any]:

@@ -25,7 +25,7 @@ class Slow(Struct):
 @pytest.mark.parametrize(
     "count",
     [
-        pytest.param(250, marks=pytest.mark.slow),  # The log reports an entry within 4 s.
+        250,  # The log reports an entry within 4 s.
         pytest.param(750, marks=pytest.mark.nightly),  # A request waits for 10 s.
     ],
 )

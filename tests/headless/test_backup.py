@@ -20,7 +20,7 @@ from wraft.node._errors import ExitCode
 from wraft.node._service.messages import PAGE_BYTES
 from wraft.transport.common.unstable import ClientToken
 
-pytestmark = [only_tcp, pytest.mark.slow]
+pytestmark = only_tcp
 
 
 def test_an_admin_saves_a_large_state_without_keys_and_restores_it(

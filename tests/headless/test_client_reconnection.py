@@ -17,7 +17,7 @@ from wraft.coordination import Cluster as Keys
 from wraft.coordination import Coordination
 from wraft.node import Client
 
-pytestmark = [only_tcp, pytest.mark.slow]
+pytestmark = only_tcp
 
 
 async def test_a_lock_is_kept_when_its_member_is_stopped(

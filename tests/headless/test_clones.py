@@ -6,13 +6,9 @@ import shutil
 import signal
 from pathlib import Path
 
-import pytest
-
 from tests.headless.processes import TIMEOUT, Cluster, MemberProcess
 from tests.waiting import wait_until
 from wraft.node._errors import ExitCode
-
-pytestmark = pytest.mark.slow
 
 
 def copy_data(original: MemberProcess, target: Path) -> None:

@@ -11,7 +11,7 @@ from tests.headless.conftest import only_tcp
 from tests.headless.processes import STEADY, Cluster, MemberProcess
 from tests.waiting import wait_until
 
-pytestmark = [pytest.mark.slow, only_tcp]
+pytestmark = only_tcp
 
 PROGRAM = """
 import os

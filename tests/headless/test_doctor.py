@@ -24,7 +24,6 @@ def cluster(new_cluster: Cluster) -> Cluster:
     return new_cluster
 
 
-@pytest.mark.slow
 def test_the_doctor_finds_a_stopped_member(cluster: Cluster) -> None:
     member, _, stopped = cluster.running
     assert problems(member.call("doctor", "--json")) == []

@@ -7,8 +7,6 @@ from __future__ import annotations
 
 from http.client import HTTPConnection
 
-import pytest
-
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import STEADY, TIMEOUT, Cluster
 from tests.waiting import wait_until
@@ -16,7 +14,7 @@ from tools.harness.ports import free_ports
 from tools.harness.repository import ROOT
 from wraft.node._errors import ExitCode
 
-pytestmark = [pytest.mark.slow, only_tcp]
+pytestmark = only_tcp
 
 STATE = "tests.headless.faulty_disk:Coordination"
 

@@ -7,14 +7,10 @@ import re
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 
-import pytest
-
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import Cluster, MemberProcess, wraft_process
 from tests.waiting import wait_until
 from wraft.node._errors import ExitCode
-
-pytestmark = pytest.mark.slow
 
 
 def cluster_of(members: list[MemberProcess]) -> str:

@@ -21,8 +21,6 @@ from tools.harness.ports import free_ports
 from wraft.core import is_keeper
 from wraft.node._errors import ExitCode
 
-pytestmark = pytest.mark.slow
-
 
 class KeeperProcess(IntroducerProcess):
     def __init__(self, folder: Path) -> None:

@@ -16,8 +16,6 @@ from tests.waiting import wait_until
 from wraft.coordination import BlockingCluster, Coordination
 from wraft.node import Client
 
-pytestmark = pytest.mark.slow
-
 
 def key_files(cluster: Cluster) -> tuple[Path, Path, Path]:
     """Return files with the old key, with both, and with the new one."""

@@ -16,7 +16,7 @@ from tests.headless.conftest import only_tcp
 from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, Result, wraft
 from wraft.node._errors import ExitCode
 
-pytestmark = [only_tcp, pytest.mark.slow]
+pytestmark = only_tcp
 
 
 @pytest.fixture

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import shutil
 
-import pytest
-
 from tests.headless.processes import Cluster, MemberProcess
 from tests.waiting import wait_until
 from wraft.core import name_of
@@ -20,7 +18,6 @@ def lose_disk(member: MemberProcess) -> str:
     return node_id
 
 
-@pytest.mark.slow
 def test_the_same_command_on_an_empty_disk_restores_the_member(new_cluster: Cluster) -> None:
     new_cluster.start_three()
     member = new_cluster.members[0]

@@ -10,8 +10,6 @@ import pytest
 from wraft.core import Config, Context
 from wraft.node.testing import LocalCluster
 
-pytestmark = pytest.mark.slow
-
 MEMBERS = 12
 
 

@@ -20,7 +20,6 @@ def cluster(broker: Mosquitto, tmp_path: Path) -> Iterator[Cluster]:
     made.kill()
 
 
-@pytest.mark.slow
 def test_a_cluster_needs_the_broker_only_to_meet(broker: Mosquitto, cluster: Cluster) -> None:
     cluster.start_three()
     a, b, c = cluster.running

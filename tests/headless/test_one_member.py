@@ -14,8 +14,6 @@ from tests.headless.processes import TIMEOUT, Cluster, Result, wraft, wraft_proc
 from tests.waiting import wait_until
 from wraft.node._errors import ExitCode
 
-pytestmark = pytest.mark.slow
-
 NOWHERE = "ws://127.0.0.1:9/v1"
 """The address of no introducer."""
 

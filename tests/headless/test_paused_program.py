@@ -7,13 +7,9 @@ import signal
 import sys
 from pathlib import Path
 
-import pytest
-
 from wraft import coordination
 from wraft.coordination import Coordination
 from wraft.node.testing import LocalCluster
-
-pytestmark = pytest.mark.slow
 
 PROGRAM = Path(__file__).with_name("lock_holder.py")
 

@@ -152,7 +152,6 @@ def with_asyncio(mode: str, scope: str = "function") -> str:
     )
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("mode", ["strict", "auto"])
 def test_the_example_of_the_readme_passes_beside_pytest_asyncio(tmp_path: Path, mode: str) -> None:
     examples = blocks(ROOT / "packages/raft-node/README.md", "python")
@@ -163,13 +162,11 @@ def test_the_example_of_the_readme_passes_beside_pytest_asyncio(tmp_path: Path, 
     assert outcomes == {"passed": 1}, output
 
 
-@pytest.mark.slow
 def test_clusters_end_with_their_test_also_if_it_fails(tmp_path: Path) -> None:
     outcomes, output = run_pytest(tmp_path, conftest=CONFTEST, test_clusters=TESTS)
     assert outcomes == {"failed": 1, "passed": 2}, output
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "options, decorators",
     [
@@ -194,7 +191,6 @@ def test_it_works_in_each_mode_and_loop_scope(
     assert "NondeterminismError: Counter.value" in output
 
 
-@pytest.mark.slow
 def test_the_loop_scope_of_fixtures_may_differ_from_that_of_tests(tmp_path: Path) -> None:
     test = STATES + "async def test_it(raft_cluster): await raft_cluster(size=1, state=Counter)"
     options = [*with_asyncio("auto").split(), "-o", "asyncio_default_test_loop_scope=session"]
@@ -202,7 +198,6 @@ def test_the_loop_scope_of_fixtures_may_differ_from_that_of_tests(tmp_path: Path
     assert outcomes == {"passed": 1}, output
 
 
-@pytest.mark.slow
 def test_where_it_cannot_work_it_names_the_remedy(tmp_path: Path) -> None:
     options = [*with_asyncio("strict").split(), "--tb=line"]
     outcomes, output = run_pytest(tmp_path, *options, test_misuses=module(MISUSES))
@@ -211,7 +206,6 @@ def test_where_it_cannot_work_it_names_the_remedy(tmp_path: Path) -> None:
         assert remedy in output
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "decorators, calls",
     [

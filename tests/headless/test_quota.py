@@ -23,7 +23,6 @@ def servers(tmp_path: Path) -> Iterator[Cluster]:
     cluster.kill()
 
 
-@pytest.mark.slow
 def test_the_commands_warn_refuse_and_make_room(servers: Cluster) -> None:
     member = servers.start_single("a")
     member.stop()

@@ -1,7 +1,5 @@
 """A member that starts often without meeting anybody is still itself."""
 
-import pytest
-
 from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import QUICK, A, B, C, Member, items
 from tests.waiting import eventually
@@ -9,8 +7,6 @@ from wraft.core import Node
 from wraft.core._journal.startup import MAX_NONCES
 from wraft.core.memory import MemoryStorage
 from wraft.transport.tcp import TcpTransport
-
-pytestmark = pytest.mark.slow
 
 KEY = "0123456789abcdef" * 2
 

@@ -17,7 +17,7 @@ from tests.headless.processes import STEADY, Cluster, MemberProcess
 from tests.waiting import wait_until
 from wraft.node._errors import ExitCode
 
-pytestmark = [pytest.mark.slow, only_tcp]
+pytestmark = only_tcp
 
 SKIP = "force-new-cluster --skip"
 

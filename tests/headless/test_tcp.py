@@ -2,12 +2,8 @@
 
 from __future__ import annotations
 
-import pytest
-
 from tests.headless.processes import Cluster, MemberProcess
 from tools.harness.introducer import IntroducerProcess
-
-pytestmark = pytest.mark.slow
 
 
 def test_a_member_over_webrtc_joins_servers_that_use_both(

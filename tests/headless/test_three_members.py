@@ -5,13 +5,9 @@ from __future__ import annotations
 import json
 import signal
 
-import pytest
-
 from tests.headless.processes import Cluster, wraft_process
 from tests.waiting import wait_until
 from wraft.node._errors import ExitCode
-
-pytestmark = pytest.mark.slow
 
 
 def test_values_are_replicated_to_every_member(cluster: Cluster) -> None:

@@ -100,7 +100,6 @@ def servers(tmp_path: Path) -> Iterator[Cluster]:
     cluster.kill()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "ending", ["completed", pytest.param("abandoned", marks=pytest.mark.nightly)]
 )

@@ -4,8 +4,6 @@ import subprocess
 import sys
 from pathlib import Path
 
-import pytest
-
 from tests.headless.processes import TIMEOUT
 
 LIKE_WINDOWS = """
@@ -54,7 +52,6 @@ async def test_a_client(tmp_path):
 """
 
 
-@pytest.mark.slow
 def test_a_cluster_and_its_client_work_without_the_modules_of_posix(tmp_path: Path) -> None:
     (tmp_path / "test_cluster.py").write_text(TEST)
     result = subprocess.run(

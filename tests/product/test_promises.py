@@ -23,7 +23,6 @@ def simulate(*arguments: str) -> str:
     return result.stdout
 
 
-@pytest.mark.slow
 def test_plans_that_once_broke_a_promise_no_longer_do() -> None:
     sections = re.compile(r"^(\w.*)\n((?:[ \d].*\n)*)", re.MULTILINE).findall
     plans = sections(REGRESSIONS.read_text())
@@ -36,13 +35,11 @@ def test_plans_that_once_broke_a_promise_no_longer_do() -> None:
             position = found.end() if found else position
 
 
-@pytest.mark.slow
 def test_random_plans_break_no_promise() -> None:
     """A sample. `make nightly` runs 1,000 new plans."""
     simulate(*os.environ.get("PRODUCT_OPTIONS", "--seeds 15").split())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("part", ["targets", pytest.param("stability", marks=pytest.mark.nightly)])
 def test_people_do_not_wait_long(part: str) -> None:
     subprocess.run([sys.executable, "-m", "tests.product.latency", part], cwd=ROOT, check=True)

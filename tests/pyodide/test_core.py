@@ -13,17 +13,20 @@ from tests.pyodide.inside import (
     PACKAGES,
     SCENARIOS,
     SEEDS,
+    STATES,
     UNITS,
 )
 from tools.in_pyodide import command
 
 
-@pytest.mark.nightly
 @pytest.mark.timeout(900)
 @pytest.mark.parametrize(
     "paths, at_least",
-    [([UNITS, KIT], 500), ([SCENARIOS, SEEDS, AUTHENTICATION, NESTING], 100)],
-    ids=["units", "others"],
+    [
+        pytest.param([UNITS, KIT], 500, marks=pytest.mark.nightly),
+        ([STATES, SCENARIOS, SEEDS, AUTHENTICATION, NESTING], 100),
+    ],
+    ids=["units", "sample"],
 )
 def test_the_tests_of_the_core_pass(paths: list[str], at_least: int) -> None:
     line = command("tests.pyodide.inside", [*ARGUMENTS, *paths], packages=PACKAGES)

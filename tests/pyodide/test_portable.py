@@ -4,8 +4,6 @@ import json
 import subprocess
 import sys
 
-import pytest
-
 from tools.in_pyodide import NEEDED, ROOT, command, unpack_wheels
 
 
@@ -14,7 +12,6 @@ def digests(line: list[str]) -> dict[str, str]:
     return dict(json.loads(output))
 
 
-@pytest.mark.nightly
 def test_the_recommended_alternatives_agree_between_a_page_and_a_process() -> None:
     in_page = digests(command("tests.pyodide.portable", [], packages=["tzdata"]))
     site = str(unpack_wheels([*NEEDED, "tzdata"]))

@@ -91,6 +91,7 @@ class Disks:
         return {(status.fault_tolerance, status.peers.lagging_members) for status in statuses}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [3, 5])
 def test_with_slow_disks_writes_continue_without_an_election(size: int) -> None:
     disks = Disks(size=size)
@@ -148,6 +149,7 @@ def test_a_leader_with_slow_disks_transfers_its_leadership() -> None:
     assert results == disks.followers[:1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_leader_whose_disk_hangs_is_replaced(seed: int) -> None:
     disks = Disks(seed)

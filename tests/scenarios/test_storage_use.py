@@ -58,6 +58,7 @@ async def write(browsers: list[FakeBrowser], *, count: int, size: int, keys: int
     return count * size
 
 
+@pytest.mark.slow
 async def test_three_members_write_more_than_their_storages_hold() -> None:
     browsers = [FakeBrowser() for _ in range(3)]
     assert await write(browsers, count=1500, size=8000, keys=25) > 2 * QUOTA

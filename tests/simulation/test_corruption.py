@@ -8,6 +8,7 @@ from wraft.testing import PROFILES
 from wraft.testing._simulation.profiles import COMPARE_INTERVAL
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
     [

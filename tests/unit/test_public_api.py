@@ -87,6 +87,7 @@ def test_no_package_imports_the_private_modules_of_another() -> None:
                 assert f"/{package[0].replace('.', '/')}/" in file, f"{file} imports {name}"
 
 
+@pytest.mark.slow
 def test_every_dotted_name_and_path_of_ours_resolves() -> None:
     """Strings, scripts and tests that rarely run also name modules."""
     texts = dict(files())

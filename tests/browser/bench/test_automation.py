@@ -13,8 +13,6 @@ from playwright.sync_api import Error as PlaywrightError
 from tests.browser.console import collect_errors
 from tests.browser.site import Site
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture
 def page(context: BrowserContext, site: Site) -> Iterator[Page]:

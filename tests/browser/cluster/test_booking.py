@@ -51,7 +51,6 @@ def two(context: BrowserContext, introduced: Site) -> Iterator[tuple[Window, Win
     assert one.errors == other.errors == []
 
 
-@pytest.mark.slow
 def test_of_two_who_take_a_slot_concurrently_one_gets_it_and_the_other_reads_who(
     two: tuple[Window, Window],
 ) -> None:

@@ -16,7 +16,6 @@ if TYPE_CHECKING:
     from tests.browser.site import Site
 
 
-@pytest.mark.nightly
 def test_two_of_four_windows_continue_although_two_voters_are_closed(
     windows: list[Window], context: BrowserContext, introduced: Site
 ) -> None:

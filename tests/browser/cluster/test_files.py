@@ -15,7 +15,6 @@ from tests.browser.page_scripts import stored
 if TYPE_CHECKING:
     from tests.browser.cluster.window import Window
 
-pytestmark = pytest.mark.slow
 
 OVERFLOWING = """() => [...document.querySelectorAll("html, dialog[open]")]
     .filter(one => one.scrollWidth > one.clientWidth).map(one => one.tagName)"""

@@ -9,8 +9,6 @@ from tests.browser.accessible import SHAPES, violations
 from tests.browser.cluster.keepers import NO_DIRECT_PATH, MakeWorld
 from tests.browser.processes import frozen
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.mark.both
 @pytest.mark.firefox_in_ci

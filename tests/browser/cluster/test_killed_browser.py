@@ -112,7 +112,6 @@ def test_in_mode_browser_a_killed_member_catches_up_with_the_others(
     assert window.fact("last-log-index") == last
 
 
-@pytest.mark.slow
 def test_in_mode_disk_a_killed_member_loses_no_acknowledged_write(
     windows: list[Window], browser: KillableBrowser, introducer: IntroducerProcess
 ) -> None:

@@ -18,9 +18,6 @@ if TYPE_CHECKING:
     from tests.browser.site import Site
 
 
-pytestmark = pytest.mark.slow
-
-
 def visit(phone: Window, link: str = "") -> Window:
     phone.open(link)
     phone.page.set_viewport_size({"width": 375, "height": 667})

@@ -3,16 +3,24 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING
 
 import pytest
 from playwright.sync_api import expect
 
 from tests.browser.cluster.window import Window
+from tests.browser.site import Site, build_todo, serve
 
 if TYPE_CHECKING:
     from tests.browser.cluster.conftest import Cluster
+
+
+@pytest.fixture(scope="module")
+def served() -> Iterator[Site]:
+    """The quick tier runs this module, and should not wait for the other apps to be built."""
+    with serve(build_todo()) as site:
+        yield site
 
 
 @pytest.fixture
@@ -22,7 +30,12 @@ def cluster(shared_cluster: Cluster) -> Cluster:
 
 
 @pytest.mark.parametrize(
-    "end", [Window.close, pytest.param(Window.kill, marks=pytest.mark.both)], ids=["close", "kill"]
+    "end",
+    [
+        pytest.param(Window.close, marks=pytest.mark.slow),
+        pytest.param(Window.kill, marks=pytest.mark.both),
+    ],
+    ids=["close", "kill"],
 )
 def test_the_cluster_continues_without_the_leader_which_catches_up_later(
     cluster: Cluster, end: Callable[[Window], None], say: Callable[[str], None]

@@ -44,7 +44,6 @@ def windows(
     assert [error for window in windows for error in window.errors] == []
 
 
-@pytest.mark.slow
 def test_both_browsers_can_have_the_leader(cluster: Cluster) -> None:
     alone, *two = cluster.windows
     make_leader(cluster, alone)

@@ -131,7 +131,7 @@ def expect_only_outdated_errors(*devices: Device) -> None:
     "world",
     [
         pytest.param("keeper", marks=pytest.mark.nightly),
-        pytest.param("devices", marks=pytest.mark.slow),
+        "devices",
     ],
     indirect=True,
 )

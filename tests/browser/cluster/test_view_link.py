@@ -10,8 +10,6 @@ from tests.browser.cluster.booking import take
 from tests.browser.cluster.keepers import MakeWorld
 from tests.browser.cluster.window import Window, link_to_view
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.mark.both
 def test_a_neighbour_sees_the_list_live_and_its_last_state_without_the_server(

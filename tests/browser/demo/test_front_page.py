@@ -45,7 +45,6 @@ def demo(browser_with_workers: BrowserContext, server: Server) -> Demo:
     return demo
 
 
-@pytest.mark.slow
 @pytest.mark.both
 def test_each_suggestion_is_confirmed_once_it_has_happened(demo: Demo, server: Server) -> None:
     demo.expect_confirmed()

@@ -13,8 +13,6 @@ from tests.browser.javascript.projects import edit, seats
 from tests.browser.site import Site, serve
 from tools.harness.site import build_site, release
 
-pytestmark = pytest.mark.slow
-
 MORE = """
 from wraft.core import query
 

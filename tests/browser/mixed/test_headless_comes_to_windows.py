@@ -17,8 +17,6 @@ from tests.browser.mixed.headless import Headless
 if TYPE_CHECKING:
     from tests.browser.cluster.window import Window
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture
 def member_and_windows(
@@ -40,7 +38,6 @@ def member_and_windows(
     return member, windows
 
 
-@pytest.mark.nightly
 def test_the_command_of_the_invitation_starts_a_member_that_keeps_the_list(
     windows: list[Window], tmp_path: Path
 ) -> None:
@@ -88,7 +85,6 @@ def test_a_newcomer_reads_and_writes_after_two_windows_have_crashed_together(
     newcomer.picture("newcomer")
 
 
-@pytest.mark.nightly
 def test_a_headless_member_keeps_the_list_while_all_windows_are_closed(
     member_and_windows: tuple[Headless, list[Window]],
 ) -> None:

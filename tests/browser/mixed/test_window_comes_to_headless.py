@@ -4,14 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-import pytest
 from playwright.sync_api import expect
 
 if TYPE_CHECKING:
     from tests.browser.mixed.conftest import MixedCluster
 
 
-@pytest.mark.slow
 def test_headless_members_continue_after_the_window_that_leads_is_closed(
     mixed_cluster: MixedCluster,
 ) -> None:

@@ -24,7 +24,6 @@ INJECT = """(foreign) => new Promise((resolve) => {
 })"""
 
 
-@pytest.mark.slow
 @pytest.mark.both
 @pytest.mark.parametrize("path", ["", "check/", "counter/"])
 def test_injected_html_runs_no_script_and_loads_nothing(
@@ -53,7 +52,6 @@ FROM_A_BLOB = """() => new Promise((resolve) => {
 })"""
 
 
-@pytest.mark.slow
 def test_neither_a_javascript_link_nor_a_blob_runs(context: BrowserContext, site: Site) -> None:
     page = context.new_page()
     page.goto(site.url())

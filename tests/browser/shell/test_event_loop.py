@@ -16,8 +16,6 @@ from tests.browser.browsers import TIMEOUT
 from tests.browser.site import Site, python_config
 from tools.harness.repository import ROOT
 
-pytestmark = pytest.mark.slow
-
 HERE = Path(__file__).parent
 CHECKS = HERE / "event_loop_checks.py"
 NAMES = [

@@ -170,7 +170,6 @@ def test_pages_work_in_a_folder_of_a_host_that_removes_the_last_slash(
             server.shutdown()
 
 
-@pytest.mark.slow
 @pytest.mark.both
 def test_a_wrong_type_of_modules_is_named(context: BrowserContext, site: Site) -> None:
     page = context.new_page()

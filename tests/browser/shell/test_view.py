@@ -15,7 +15,7 @@ from tests.browser.console import collect_errors
 from tests.browser.page_scripts import TRANSLATE
 from tests.browser.site import Site
 
-pytestmark = [pytest.mark.slow, pytest.mark.both]
+pytestmark = pytest.mark.both
 
 PAGE = """<!doctype html><title>view</title><div></div><script type="module">
 import { startPython } from "/python.mjs";

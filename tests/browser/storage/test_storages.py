@@ -15,8 +15,6 @@ from playwright.sync_api import Page
 from tests.browser.site import Site
 from tests.browser.storage.conftest import QUOTA, StorageBrowser
 
-pytestmark = pytest.mark.nightly
-
 SUITES = ("IndexedDbSuite", "LocalSuite")
 MIN_TESTS = 20
 """The lowest number of tests in a suite."""

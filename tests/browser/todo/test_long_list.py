@@ -8,8 +8,6 @@ from playwright.sync_api import expect
 from tests.browser.accessible import violations
 from tests.browser.todo.window import TodoWindow
 
-pytestmark = pytest.mark.slow
-
 IDS = [str(number) for number in range(160)]
 COUNT_CHANGES = """() => {
   window.changes = 0;

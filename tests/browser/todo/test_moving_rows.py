@@ -9,8 +9,6 @@ from tests.browser.todo.commands import add, complete, remove
 from tests.browser.todo.window import TodoWindow
 from tests.waiting import wait_until
 
-pytestmark = pytest.mark.slow
-
 Point = dict[str, float]
 Tap = Callable[[Point], None]
 

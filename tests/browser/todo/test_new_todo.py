@@ -26,7 +26,6 @@ def test_enter_appends_an_item_and_clears_the_input(window: TodoWindow) -> None:
     expect(window.footer).to_be_visible()
 
 
-@pytest.mark.slow
 def test_the_input_names_the_added_item_for_a_moment(window: TodoWindow) -> None:
     """On a phone the end of the list is often out of sight."""
     window.add("buy milk")

@@ -15,7 +15,7 @@ from tests.browser.transport.conftest import Window
 from tests.unit.transport.keeper.keepers import Room
 from wraft.transport.keeper import _frames as frames
 
-pytestmark = [pytest.mark.slow, pytest.mark.both]
+pytestmark = pytest.mark.both
 
 PAGE = """
 import secrets

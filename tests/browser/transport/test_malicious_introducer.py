@@ -10,8 +10,6 @@ from tests.browser.transport.impostor import USELESS_SDP, Impostor
 from tools.harness.introducer import IntroducerProcess
 from wraft.transport.common.unstable.framing import WHOLE_BYTE
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture
 def impostor(windows: list[Window]) -> Iterator[Impostor]:

@@ -10,8 +10,6 @@ from tests.headless.transport.member_process import MemberProcess
 from tests.waiting import wait_until
 from tools.harness.introducer import IntroducerProcess
 
-pytestmark = pytest.mark.slow
-
 SIZES = [1, 100, 65_535, 65_536, 300_000, 7]
 TIMEOUT = 30
 """Seconds until a test that waits in vain fails."""

@@ -15,7 +15,7 @@ from tests.headless.hosts.window import open_page
 from tools.harness.introducer import turn_secret_options
 from wraft.web._shell.page.settings import site_json
 
-pytestmark = [needs_coturn, pytest.mark.slow]
+pytestmark = needs_coturn
 
 
 @asynccontextmanager

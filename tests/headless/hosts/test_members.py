@@ -12,8 +12,6 @@ from tests.headless.hosts.cluster import Cluster, Member
 from tests.headless.hosts.network import network
 from tests.waiting import eventually
 
-pytestmark = pytest.mark.slow
-
 HOSTS = ("one", "two", "three")
 
 

@@ -4,14 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
-
 from tests.headless.hosts.network import network
 from tests.headless.processes import MemberProcess, wraft
 from tests.headless.writers import writing
 from tests.waiting import wait_until
-
-pytestmark = pytest.mark.slow
 
 HOSTS = ("one", "two", "three")
 

@@ -17,8 +17,6 @@ from wraft.transport.common import CombinedTransport
 from wraft.transport.tcp import TcpTransport
 from wraft.transport.webrtc.native import NativeTransport
 
-pytestmark = pytest.mark.slow
-
 
 class Both(Member):
     """A member with TCP and WebRTC, in this order."""

@@ -19,8 +19,6 @@ from wraft.transport.webrtc import (
 from wraft.transport.webrtc._signalling import client
 from wraft.transport.webrtc._signalling.signals import Offer
 
-pytestmark = pytest.mark.slow
-
 FAST_DETECTION = ConnectionSettings(ping_interval=0.1, dead_after=0.5)
 NO_DETECTION = ConnectionSettings(dead_after=3600)
 

@@ -11,8 +11,6 @@ from tests.waiting import eventually
 from wraft.transport.common import ConnectionSettings
 from wraft.transport.webrtc._native.corrections import MAX_IN_FLIGHT
 
-pytestmark = pytest.mark.slow
-
 SIZES = [0, 1, 100, 65_534, 65_535, 65_536, 200_000, 262_144, 7, 1_000_000, 0, 3]
 IN_ORDER = ConnectionSettings(overtake_after=3600)
 """Even on a busy machine no small message overtakes a large one."""

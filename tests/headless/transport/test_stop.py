@@ -13,8 +13,6 @@ from wraft.introducer import Server
 from wraft.transport.webrtc import IceServer
 from wraft.transport.webrtc.native import NativeTransport
 
-pytestmark = pytest.mark.slow
-
 ROUNDS = 12
 
 

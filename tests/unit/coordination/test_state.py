@@ -185,6 +185,7 @@ COMMANDS = st.one_of(
 )
 
 
+@pytest.mark.slow
 @given(
     history=st.lists(COMMANDS, min_size=15, max_size=40), prefix=NAMES, is_restored=st.booleans()
 )

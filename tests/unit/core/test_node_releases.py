@@ -69,7 +69,6 @@ async def _use(node: Node[Any], code: Code, rng: Random) -> None:
         assert isinstance(result, Refused) if is_refused else result == last + code.step
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("has_keeper", [False, True])
 @pytest.mark.parametrize(
     "seed", [*range(6), *(pytest.param(n, marks=pytest.mark.nightly) for n in range(6, 40))]

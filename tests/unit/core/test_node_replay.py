@@ -293,6 +293,7 @@ async def written_without_cem() -> AsyncIterator[tuple[dict[str, Node[Any]], Sta
         yield nodes, start
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("goes_back", ["ann ben cem", "cem ann ben", "ben ann"])
 async def test_a_member_that_was_absent_does_not_overrule_the_recorded_state(
     goes_back: str,

@@ -99,6 +99,7 @@ async def test_options_reach_the_server(tmp_path: Path) -> None:
     assert errors == ""
 
 
+@pytest.mark.slow
 async def test_it_raises_its_limit_of_open_files() -> None:
     options = ("--connections", "80", "--log-level", "warning")
     async with running(*options, ulimit="-Sn 40") as (process, url):

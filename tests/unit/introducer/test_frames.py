@@ -96,6 +96,7 @@ def depth(value: Any) -> int:
     return 0
 
 
+@pytest.mark.slow
 @given(bodies, st.integers(0, MAX_BODY_DEPTH + 3))
 def test_exactly_the_bodies_of_this_depth_are_decoded(value: Any, more: int) -> None:
     for _ in range(more):

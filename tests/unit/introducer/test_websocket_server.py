@@ -74,6 +74,7 @@ async def test_a_broken_websocket_is_lost(end: Any, code: int) -> None:
         assert (await bob.wait_closed())[:2] == ([], code)
 
 
+@pytest.mark.slow
 async def test_a_client_that_does_not_join_in_time_is_refused() -> None:
     async with (
         introducer.serve(limits=Limits(join_seconds=SHORT)) as server,
@@ -110,6 +111,7 @@ async def test_an_internal_error_ends_only_one_connection(
 # -------------------------------------------------------------------------------------------- pings
 
 
+@pytest.mark.slow
 async def test_a_member_that_answers_no_ping_is_lost() -> None:
     limits = Limits(ping_seconds=0.05, pong_seconds=SHORT, close_seconds=0.05)
     async with (

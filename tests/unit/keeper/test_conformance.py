@@ -65,7 +65,6 @@ def check_same(copy: StoredCopy, model: MemoryKeeperStorage) -> None:
         assert {offset: copy.chunk(name, offset) for offset in chunks} == chunks
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("copy_bytes", [10**9, 1000])
 def test_the_same_requests_get_the_same_replies(
     location: str, copy_bytes: int, monkeypatch: pytest.MonkeyPatch

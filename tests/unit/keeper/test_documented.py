@@ -60,7 +60,6 @@ def test_the_benchmark_runs() -> None:
     assert "a million lists" in output
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="it reads /proc")
 def test_the_benchmark_of_viewers_runs() -> None:
     command = [sys.executable, "-m", "benchmarks.keeper", "--viewers", "3", "--seconds", "1"]

@@ -81,7 +81,6 @@ class Writers:
         return f"{room} {number}".encode() * (1 + number % 300)
 
 
-@pytest.mark.slow
 async def test_a_keeper_that_is_killed_under_load_loses_nothing(
     location: str, process: IntroducerProcess
 ) -> None:
@@ -114,7 +113,6 @@ def test_sqlite_syncs_each_commit(tmp_path: Path) -> None:
         assert database.execute("PRAGMA fullfsync") == [(1,)], "macOS needs it to reach the disk"
 
 
-@pytest.mark.slow
 async def test_a_keeper_continues_after_a_crash_of_postgresql(postgresql: Postgresql) -> None:
     def restart() -> None:
         postgresql.crash()
@@ -128,7 +126,6 @@ async def test_a_keeper_continues_after_a_crash_of_postgresql(postgresql: Postgr
         assert server.metrics.keeper_refusals["unavailable"]
 
 
-@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="it limits the files of another process")
 async def test_a_full_disk_refuses_writes_until_there_is_space_again(
     tmp_path: Path, process: IntroducerProcess
@@ -214,7 +211,6 @@ async def test_members_connect_again_if_their_room_has_moved_to_another_process(
         assert await close_code(ann) == 1012
 
 
-@pytest.mark.slow
 async def test_heartbeats_and_polls_write_nothing_to_postgresql(postgresql: Postgresql) -> None:
     def marks() -> object:
         """A write, and also the lock of a row, leaves the id of its transaction in the row."""

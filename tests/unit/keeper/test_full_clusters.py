@@ -12,7 +12,7 @@ from wraft.core._types import CONFIGURATION
 from wraft.core.memory import MemoryStorage
 from wraft.keeper._copies import COPY_BYTES, OWN_RESERVE, StoredCopy
 
-pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
+pytestmark = pytest.mark.real_clock
 
 
 async def test_a_small_state_stays_below_the_limit_through_snapshots(tmp_path: Path) -> None:

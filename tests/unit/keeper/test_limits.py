@@ -332,7 +332,6 @@ async def test_the_introducer_counts_connections_and_checks_origins(tmp_path: Pa
             await KeeperClient(server.port, origin="https://b.example").__aenter__()
 
 
-@pytest.mark.slow
 async def test_an_address_that_sends_too_much_is_read_more_slowly(tmp_path: Path) -> None:
     async with (
         keeper(tmp_path, address_rate=1) as server,

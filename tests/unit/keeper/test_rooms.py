@@ -167,7 +167,6 @@ def test_the_command_says_why_the_keeper_cannot_start(
     assert "as wraft[keeper]" in error(tmp_path)
 
 
-@pytest.mark.slow
 async def test_processes_share_one_database(tmp_path: Path) -> None:
     async def write(room: int) -> None:
         async with KeeperClient(processes[room % 2].port, room) as ann:

@@ -45,7 +45,6 @@ def wasteful_request(rng: Random, eve: KeeperClient) -> KeeperRequest:
     return InstallSnapshot(1, index, 1, whole, name, 0, bytes(size + SEAL_BYTES))
 
 
-@pytest.mark.slow
 async def test_the_database_never_holds_more_than_is_counted(location: str) -> None:
     rng, limit = Random(1), 500_000
     async with keeper(location, f"--keep-total-bytes={limit}") as server:

@@ -138,7 +138,6 @@ async def test_a_keeper_with_tokens_admits_only_visitors_of_the_site(
             await ann.ask(ann.hello(jwt.encode({"exp": time.time() + 600}, "s" * 32)))
 
 
-@pytest.mark.slow
 async def test_a_silent_stranger_is_sent_away(tmp_path: Path) -> None:
     async with keeper(tmp_path, join_seconds=3) as server, KeeperClient(server.port) as eve:
         assert (await last_refusal(eve)).reason == "limit"
@@ -189,7 +188,6 @@ def extreme_request(rng: Random) -> Message:
     return rng.choice(requests)
 
 
-@pytest.mark.slow
 async def test_extreme_numbers_cause_no_error(
     location: str, caplog: pytest.LogCaptureFixture
 ) -> None:

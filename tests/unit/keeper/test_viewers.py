@@ -115,7 +115,6 @@ async def test_a_viewer_needs_a_token_if_members_do(tmp_path: Path) -> None:
         assert (await last_refusal(eve)).reason == "token"
 
 
-@pytest.mark.slow
 async def test_a_viewer_at_another_process_gets_writes_and_moves_nobody(location: str) -> None:
     async with (
         keeper(location) as first,
@@ -151,7 +150,6 @@ async def test_a_viewer_does_not_keep_a_copy_from_expiring(
         await eventually(lambda: server.metrics.keeper["expired"] == 1)
 
 
-@pytest.mark.slow
 async def test_viewers_that_wait_for_the_same_entry_share_one_read(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

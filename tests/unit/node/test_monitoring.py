@@ -98,6 +98,7 @@ async def test_the_metrics_warn_of_the_quota() -> None:
             assert registry.get_sample_value(f"raft_{name}", {"node": "a"}) == value
 
 
+@pytest.mark.slow
 async def test_the_metrics_show_a_snapshot_that_fails() -> None:
     state, metrics, transport = Careless(), Metrics(), MemoryNetwork().transport()
     registry = registered(metrics)

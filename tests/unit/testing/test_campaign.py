@@ -24,6 +24,7 @@ def test_it_runs_all_seeds_on_several_processes(monkeypatch: pytest.MonkeyPatch)
     assert "30 histories, " in lines[3]
 
 
+@pytest.mark.slow
 def test_a_failure_is_reduced(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(campaign, "shrink", lambda failure: f"reduced {failure.invariant}")
     order = Order(profile="partitions")

@@ -14,6 +14,7 @@ def blocks(language: str) -> list[str]:
     return re.findall(rf"^```{language}\n(.*?)^```", DOCUMENT, re.MULTILINE | re.DOTALL)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("code", blocks("python")[1:])  # tests/conformance runs the first one.
 def test_the_code_runs(code: str, tmp_path: Path) -> None:
     result = subprocess.run(

@@ -46,6 +46,7 @@ def reduced() -> Reduced:
         return Reduced(original, shrink(original), shrink(failure()))
 
 
+@pytest.mark.slow
 def test_fewer_events_break_the_same_invariant(reduced: Reduced) -> None:
     original, result, again = reduced
     assert result.failure.invariant == original.invariant
@@ -54,6 +55,7 @@ def test_fewer_events_break_the_same_invariant(reduced: Reduced) -> None:
     assert str(result) == str(again)
 
 
+@pytest.mark.slow
 def test_every_remaining_event_is_needed(reduced: Reduced) -> None:
     result = reduced.result
     with unsafe_elections():

@@ -312,6 +312,7 @@ def test_actions_are_undone_in_reverse_and_spare_the_changes_of_others(
     assert "Undo" not in ann.text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "count, title", [(6000, "milk"), (300, "🥛" * MAX_TITLE_LENGTH)], ids=["many", "long"]
 )

@@ -252,6 +252,7 @@ def flood(sessions: Sessions, clients: int) -> list[SessionCommands]:
     return log
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("clients", [1, 100])
 def test_unacknowledged_outcomes_do_not_accumulate(clients: int) -> None:
     sessions = Sessions()

@@ -67,6 +67,7 @@ words = st.sampled_from(["for=", '"', "[", "]", ",", ";", "%", ":", "::1", "10.1
 headers = st.lists(st.one_of(st.text(), st.lists(words).map("".join)))
 
 
+@pytest.mark.slow
 @given(headers)
 def test_no_client_can_change_what_the_last_proxy_adds(forged: list[str]) -> None:
     last = "192.0.2.1"

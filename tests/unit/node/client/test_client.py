@@ -109,7 +109,6 @@ async def test_when_its_member_stops_the_client_continues_with_another_one() -> 
         assert values == sorted(set(values))
 
 
-@pytest.mark.slow
 async def test_a_member_that_cannot_apply_the_log_is_left(monkeypatch: pytest.MonkeyPatch) -> None:
     async def fail(_query: object, **_: object) -> None:
         raise StateFailed("this member needs a newer program")
@@ -206,7 +205,6 @@ async def test_the_first_connection_says_what_is_wrong() -> None:
         await Client(Store, members.addresses[0], KEY).__aenter__()
 
 
-@pytest.mark.slow
 async def test_without_a_majority_nothing_is_written_or_read() -> None:
     async with cluster(3) as members, members.client(0, timeout=60) as client:
         client._timeout = 0.5  # only now: a busy machine takes longer to connect

@@ -53,7 +53,6 @@ async def assert_refuses(client: Client[Store], reason: str) -> None:
     await eventually(has_refused)
 
 
-@pytest.mark.slow
 async def test_a_member_without_a_cluster_is_passed_over(address: str) -> None:
     async with cluster() as members, member_at(address, MemoryStorage()):
         await members.members[0].node.propose(Store.put("colour", "red"))
@@ -61,7 +60,6 @@ async def test_a_member_without_a_cluster_is_passed_over(address: str) -> None:
             assert await client.read(Store.get("colour")) == "red"
 
 
-@pytest.mark.slow
 async def test_another_cluster_at_the_same_address_is_refused(
     address: str, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -91,7 +89,6 @@ async def test_another_cluster_at_the_same_address_is_refused(
         await client.__aexit__(None, None, None)
 
 
-@pytest.mark.slow
 async def test_a_forced_cluster_is_followed_and_the_replaced_one_refused(address: str) -> None:
     old = MemoryStorage()
     async with member_at(address, old) as member:

@@ -256,7 +256,6 @@ async def test_idle_watches_run_no_query(members: Members, monkeypatch: pytest.M
         assert (await waiting, run.call_count) == ([999] * 20, 1)
 
 
-@pytest.mark.slow
 async def test_the_excerpt_in_the_readme_runs(tmp_path: Path) -> None:
     (excerpt,) = blocks(ROOT / "README.md", "py")
     printed = list[int]()
@@ -272,7 +271,6 @@ async def test_the_excerpt_in_the_readme_runs(tmp_path: Path) -> None:
         await asyncio.wait([running])
 
 
-@pytest.mark.slow
 async def test_a_watch_survives_failover_and_never_goes_back(tmp_path: Path) -> None:
     config, seen = Config(election_timeout=0.5), list[int]()
     async with LocalCluster(Tickets, directory=tmp_path, config=config) as servers:
@@ -301,7 +299,6 @@ async def test_a_watch_survives_failover_and_never_goes_back(tmp_path: Path) -> 
     assert seen == [1000, 999, 998]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("sent", [{"type": "give_back"}, {"type": "buy", "count": 1, "note": ""}])
 async def test_a_client_that_hides_a_commands_version_stops_no_older_member(sent: object) -> None:
     states = iter([Tickets(), Tickets(), NotedTickets()])
@@ -319,7 +316,6 @@ async def test_a_client_that_hides_a_commands_version_stops_no_older_member(sent
         await eventually(lambda: all(one.node.state.left == 999 for one in members.members))
 
 
-@pytest.mark.slow
 async def test_old_and_new_clients_work_throughout_a_rolling_update(tmp_path: Path) -> None:
     program: list[type[Tickets]] = [Tickets]
     async with LocalCluster(lambda: program[0](), directory=tmp_path) as servers:  # noqa: PLW0108
@@ -351,7 +347,6 @@ async def test_a_client_without_the_saved_releases_is_not_mistaken_for_an_old_on
             await client_of(members, state=Copied).__aenter__()
 
 
-@pytest.mark.slow
 async def test_a_waiting_member_answers_each_client_in_its_own_terms() -> None:
     async with cluster(3, iter([Till(), Till(), NewTill()]).__next__) as members:
         address = members.addresses[2], members.token

@@ -18,7 +18,7 @@ from wraft.node import ALL_RIGHTS, Client, Member
 from wraft.node.testing import PartitionedTransport, Partitions
 from wraft.transport.tcp import TcpTransport
 
-pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
+pytestmark = pytest.mark.real_clock
 
 
 async def test_a_member_that_is_cut_off_from_the_others_is_left(

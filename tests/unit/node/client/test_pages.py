@@ -23,7 +23,6 @@ TEXT = "\N{EURO SIGN}" * 50_000
 """150 KB."""
 
 
-@pytest.mark.slow
 @pytest.mark.real_clock
 async def test_entries_and_watches_take_more_than_a_message_holds() -> None:
     async with cluster() as members, members.client() as client:

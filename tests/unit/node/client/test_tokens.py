@@ -71,7 +71,6 @@ async def cut_off_a_follower(servers: Servers) -> int:
     return number
 
 
-@pytest.mark.slow
 async def test_a_member_that_is_behind_does_not_refuse_a_new_token(servers: Servers) -> None:
     behind = await cut_off_a_follower(servers)
     token = await servers.create_token()
@@ -80,7 +79,6 @@ async def test_a_member_that_is_behind_does_not_refuse_a_new_token(servers: Serv
         assert await client.propose(Store.add("n")) == 1
 
 
-@pytest.mark.slow
 async def test_revoking_ends_connections_and_watches_at_each_member(servers: Servers) -> None:
     token, other = await asyncio.gather(servers.create_token(), servers.create_token())
     one, two, three = servers.addresses
@@ -124,7 +122,6 @@ async def test_a_lock_that_ends_with_its_token_says_so(monkeypatch: pytest.Monke
             await hold()
 
 
-@pytest.mark.slow
 async def test_a_token_that_expires_ends_its_watches(tmp_path: Path) -> None:
     async with testing.LocalCluster(Store, directory=tmp_path, size=1) as servers:
         token = await servers.create_token(expires=3600)
@@ -141,7 +138,6 @@ async def test_a_token_that_expires_ends_its_watches(tmp_path: Path) -> None:
         assert [one.state for one in await Tokens(servers.leader).list()] == ["expired"]
 
 
-@pytest.mark.slow
 async def test_a_member_that_is_cut_off_stops_serving_also_after_a_restart(
     servers: Servers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -175,7 +171,6 @@ async def test_a_member_that_is_cut_off_stops_serving_also_after_a_restart(
     await assert_refuses_new_clients()
 
 
-@pytest.mark.slow
 async def test_a_client_is_served_beyond_the_lease_while_its_member_has_a_leader(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -289,7 +284,6 @@ async def test_a_thief_cannot_leave_a_token_that_is_too_short_to_revoke() -> Non
         await eventually(lambda: bool(ends))
 
 
-@pytest.mark.slow
 async def test_tokens_that_are_made_concurrently_leave_room_for_a_new_key(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

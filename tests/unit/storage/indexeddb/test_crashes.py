@@ -78,6 +78,7 @@ async def step(databases: FakeIndexedDb, random: Random, window: Window) -> None
             await asyncio.sleep(0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("two_windows", [False, True])
 async def test_each_window_loads_what_the_last_one_acknowledged(two_windows: bool) -> None:
     for seed in range(HISTORIES):

@@ -135,6 +135,7 @@ class History:
         self.browser.databases.lose_power()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("part", range(PARTS))
 async def test_losses_are_detected_and_synced_records_are_kept(part: int) -> None:
     for seed in range(part, HISTORIES, PARTS):

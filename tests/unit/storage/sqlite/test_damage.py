@@ -47,6 +47,7 @@ def copy_of(path: Path) -> Path:
     return copy
 
 
+@pytest.mark.slow
 async def test_a_changed_byte_is_found_or_harmless(path: Path) -> None:
     flips, errors = 200, 0
     for offset in random.Random(1).sample(range(size(path)), flips):

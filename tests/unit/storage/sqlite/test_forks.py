@@ -11,6 +11,7 @@ from tests.unit.storage.sqlite import forking_member
 from tests.unit.storage.sqlite.support import append, loaded, opened
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("end", ["closed", "killed"])
 @pytest.mark.parametrize("state, records", [("opened", []), ("loaded", [b"record"])])
 def test_the_journal_of_a_process_that_ended_is_free_while_its_child_lives(

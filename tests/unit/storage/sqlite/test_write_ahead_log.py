@@ -66,6 +66,7 @@ def test_a_wrong_last_commit_is_taken_for_a_crash(log: Path) -> None:
     check_log(log)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("frame", [0, 4, 7])
 @pytest.mark.parametrize("offset", [0, 6, 8, 15, 16, 23, FRAME, FRAME + 700])
 def test_a_wrong_commit_before_others_is_damage(

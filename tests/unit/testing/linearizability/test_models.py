@@ -1,3 +1,4 @@
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -24,6 +25,7 @@ commands = st.one_of(
 )
 
 
+@pytest.mark.slow
 @given(st.lists(commands))
 def test_the_models_of_keyvalue_behave_like_it(
     sequence: list[Put | Delete | CompareAndSet],

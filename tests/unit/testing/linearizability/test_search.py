@@ -85,6 +85,7 @@ def test_the_search_agrees_with_brute_force(history: list[KeyValueOperation]) ->
     assert (verdict.result is Result.LINEARIZABLE) == has_order(history, MODEL), verdict
 
 
+@pytest.mark.slow
 @given(histories())
 def test_it_agrees_if_writes_return_nothing(history: list[KeyValueOperation]) -> None:
     model = SilentModel()

@@ -21,6 +21,7 @@ def depth_of(value: object) -> int:
     return 1 + max(map(depth_of, value), default=0) if isinstance(value, list) else 0
 
 
+@pytest.mark.slow
 @given(values)
 def test_brackets_quotes_and_backslashes_in_strings_do_not_count(value: object) -> None:
     data, depth = msgspec.json.encode([value]), depth_of([value])

@@ -158,7 +158,6 @@ async def test_a_member_reports_a_lie_and_takes_nothing_from_it(
         assert await bob.node.propose("tea") == ["milk", "eggs", "tea"]
 
 
-@pytest.mark.slow
 @pytest.mark.real_clock
 async def test_a_server_without_the_key_cannot_commit_a_write(room: Room) -> None:
     """It makes up a copy, and relays. Then the leader loses both other voters, and proposes."""

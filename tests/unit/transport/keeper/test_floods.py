@@ -42,7 +42,6 @@ from wraft.transport.tcp import TcpTransport
 pytestmark = pytest.mark.real_clock
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("flood", FLOODS)
 async def test_a_flood_does_not_stop_a_devices_only_cluster(flood: str) -> None:
     key, has_begun = new_key(kind=Kind.DEVICES), asyncio.Event()

@@ -74,7 +74,6 @@ async def test_without_a_notice_it_shows_what_a_quorum_took_in_its_term(
         assert watcher.viewer.state.items == ["milk", *["last words"] * is_shown]
 
 
-@pytest.mark.slow
 async def test_it_is_live_with_two_of_three_keepers_and_connects_again(room: Room) -> None:
     one, two, _ = [await room.add_keeper() for _ in range(3)]
     await room.begin("milk")
@@ -91,7 +90,6 @@ async def test_it_is_live_with_two_of_three_keepers_and_connects_again(room: Roo
         await watcher.sees("milk", "eggs", "tea")
 
 
-@pytest.mark.slow
 async def test_it_waits_for_a_copy_and_notices_its_loss(room: Room) -> None:
     keeper = await room.add_keeper()
     async with watch(room) as watcher, room.visit("ann", bootstrap=True) as ann:
@@ -104,7 +102,6 @@ async def test_it_waits_for_a_copy_and_notices_its_loss(room: Room) -> None:
         await eventually(lambda: watcher.status == SourceStatus(has_data=True, has_no_copy=True))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("change", ["forcing", "another cluster", "rollback"])
 async def test_it_begins_anew_with_another_history(room: Room, change: str) -> None:
     await room.begin("milk")

@@ -18,7 +18,6 @@ from wraft.transport.tcp import TcpTransport
 pytestmark = pytest.mark.real_clock
 
 
-@pytest.mark.slow
 class TestRelay(TransportConformance):
     @pytest.fixture(autouse=True)
     async def _room(self, room: Room) -> None:

@@ -72,7 +72,6 @@ def test_npm_files_are_found_in_a_parent_folder(make_app: MakeApp, tmp_path: Pat
     assert read_app(make_app(TABLE + scripts, folder="apps/other")).scripts == (style,)
 
 
-@pytest.mark.slow
 def test_a_fresh_copy_installs_its_npm_packages(make_app: MakeApp, tmp_path: Path) -> None:
     lock = json.loads((REPOSITORY / "package-lock.json").read_text())
     place = "node_modules/todomvc-app-css"

@@ -155,7 +155,6 @@ def test_only_a_change_of_the_states_code_makes_a_release(project: Project) -> N
         assert type(releases.load(releases.all[0])).__module__.startswith("store._releases.r1_")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("how", ["merge --no-edit main", "merge --squash main", "rebase main"])
 def test_two_branches_keep_both_their_releases(project: Project, how: str) -> None:
     project.commit({})
@@ -169,7 +168,6 @@ def test_two_branches_keep_both_their_releases(project: Project, how: str) -> No
     assert (project.run("check"), project.numbers()) == ("", [1, 2, 2, 3])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("discard, numbers", [("", [1, 2, 3]), ("r2_*", [1])])
 @pytest.mark.parametrize(
     "how", [["revert --no-edit HEAD"], ["switch -c other HEAD~", "merge --no-ff -s ours main -m x"]]
@@ -205,7 +203,6 @@ def test_without_git_the_site_has_the_lost_releases(project: Project) -> None:
     assert (project.run("check"), project.numbers()) == ("", [1, 1, 2])
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "changes, advice",
     [
@@ -303,7 +300,6 @@ def test_the_fields_are_checked_also_where_no_valid_value_can_be_made_up(tmp_pat
     assert "no field `price`" in project.refusal()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "option, change, advice",
     [
@@ -324,7 +320,6 @@ def test_what_is_not_stored_cannot_change(
     assert advice in project.refusal()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "use", [{'Literal["S", "L"] = "S"': "Size = Size.S"}, {"item: int,": "item: int, size: Size,"}]
 )
@@ -517,7 +512,6 @@ def test_our_apps_have_their_latest_release(folder: Path) -> None:
     )
 
 
-@pytest.mark.slow
 def test_linters_and_formatters_leave_a_release_alone(project: Project) -> None:
     before = read_release(project.releases)
     for command in "ruff format", "ruff check --fix --select=E,F,I,Q,UP,D,PGH":
@@ -526,7 +520,6 @@ def test_linters_and_formatters_leave_a_release_alone(project: Project) -> None:
     assert read_release(project.releases) == before
 
 
-@pytest.mark.slow
 def test_the_builder_imports_a_new_app_in_another_process(tmp_path: Path) -> None:
     create_app(tmp_path / "groceries")
     app, said = read_app(tmp_path / "groceries"), list[str]()

@@ -302,7 +302,6 @@ def test_without_a_domain_a_foreign_host_gets_nothing(site: Path) -> None:
                 assert ask(port, path, Host=host, **UPGRADE)[0].status == 403
 
 
-@pytest.mark.slow
 def test_a_public_site_admits_only_its_own_pages_and_programs(site: Path) -> None:
     options = ("--keep", str(site.parent / "kept"), "--origin", "https://friend.example")
     own = ("https://a.example", "https://b.example:8443", "https://c.example")

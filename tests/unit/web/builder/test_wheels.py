@@ -16,8 +16,6 @@ from wraft.web._tools.builder.project import sources
 from wraft.web._tools.builder.pyodide import Pyodide, open_pyodide
 from wraft.web._tools.builder.wheels import LOCK, Wheelhouse
 
-pytestmark = pytest.mark.slow
-
 ALONE = PYPROJECT.replace('dependencies = ["wraft-web"]\n', "")
 
 

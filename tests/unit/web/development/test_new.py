@@ -13,8 +13,6 @@ from wraft.web._tools.builder import BuildError
 from wraft.web._tools.builder.project import read_app
 from wraft.web._tools.cli import check_name, create_app
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.fixture
 def app(tmp_path: Path) -> Path:

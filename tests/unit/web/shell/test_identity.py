@@ -397,7 +397,6 @@ async def test_damaged_entries_are_ignored_and_their_number_is_limited(
     assert (listed(ann), ann.app.member.me.name) == (["?"], "Ann")
 
 
-@pytest.mark.slow
 @pytest.mark.real_clock
 async def test_a_keeper_passes_on_names_without_learning_them_and_guests_cannot_dismiss_it(
     devices: Devices, tmp_path: Path

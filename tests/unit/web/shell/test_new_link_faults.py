@@ -51,7 +51,6 @@ async def follow_the_page(devices: Devices, browser: Browser, total: int) -> Non
 # --- the device that makes the link ---------------------------------------------------------------
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("loses_local_storage", [False, True])
 @pytest.mark.parametrize("durability", Durability)
 async def test_a_browser_that_is_killed_at_any_moment_of_a_new_link_continues(

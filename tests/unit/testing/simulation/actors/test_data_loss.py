@@ -15,6 +15,7 @@ def _quiet(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level(logging.CRITICAL, logger="wraft.core")
 
 
+@pytest.mark.slow
 def test_a_recovery_starts_a_new_generation_and_old_members_may_return() -> None:
     occurred: set[str] = set()
     for seed in range(6):

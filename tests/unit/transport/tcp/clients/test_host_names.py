@@ -12,7 +12,7 @@ from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import TIMEOUT, Member, connected
 from wraft.transport.tcp.unstable import NoMemberFound
 
-pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
+pytestmark = pytest.mark.real_clock
 
 HOSTS = ["127.0.0.2", "127.0.0.3", "127.0.0.4", "127.0.0.5"]
 

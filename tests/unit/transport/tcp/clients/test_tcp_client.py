@@ -14,7 +14,7 @@ from tools.harness.ports import free_ports
 from wraft.transport.tcp import _connection as connection
 from wraft.transport.tcp.unstable import NoMemberFound, TcpClient
 
-pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
+pytestmark = pytest.mark.real_clock
 
 
 async def test_a_client_sends_messages_of_any_size_and_is_no_peer(start: StartMember) -> None:

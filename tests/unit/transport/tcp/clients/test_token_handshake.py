@@ -38,7 +38,7 @@ from wraft.transport.tcp._control_frames import (
 )
 from wraft.transport.tcp.unstable import NoMemberFound, TcpClient, verifier_of
 
-pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
+pytestmark = pytest.mark.real_clock
 
 
 def test_the_frames_are_those_of_the_reference() -> None:

@@ -15,6 +15,7 @@ def test_an_id_of_another_form_is_new_once(offer: str) -> None:
     assert not seen.add(offer)
 
 
+@pytest.mark.slow
 @given(st.lists(st.text(min_size=1, max_size=64), max_size=100))
 def test_only_the_latest_origins_are_stored(offers: list[str]) -> None:
     seen = OffersSeen()

@@ -29,7 +29,7 @@ from wraft.transport.webrtc._mqtt.room import Publish, RoomKeys
 from wraft.transport.webrtc._native.mqtt import NativePlatform
 from wraft.transport.webrtc._signalling.addresses import parse_broker_address
 
-pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
+pytestmark = pytest.mark.real_clock
 
 
 class Member(Client):

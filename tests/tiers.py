@@ -1,0 +1,68 @@
+"""Which tests are in the quick tier, and when pytest runs only those. See CONTRIBUTING.md."""
+
+from functools import cache
+from pathlib import Path
+
+import pytest
+
+TESTS = Path(__file__).parent
+
+QUICK = (
+    "browser/cluster/test_three_windows.py",
+    "compatibility",
+    "conformance",
+    "examples/test_aiortc_cluster.py",
+    "scenarios",
+    "simulation",
+    "unit",
+)
+"""The files and folders of the quick tier. Any other test counts as marked `slow`."""
+
+SLOW = (
+    "unit/bench/load",
+    "unit/core/test_node_releases.py",
+    "unit/core/test_releasing.py",
+    "unit/keeper",
+    "unit/node/cli",
+    "unit/node/client",
+    "unit/tools",
+    "unit/transport/keeper",
+    "unit/transport/tcp/clients",
+    "unit/transport/webrtc/native",
+    "unit/web/builder",
+    "unit/web/development",
+    "unit/web/shell",
+)
+"""Exceptions: most of their tests start servers, programs or whole pages, or make releases."""
+
+
+@cache
+def has_quick_tests(path: Path) -> bool:
+    """Return whether a file or folder can contain tests of the quick tier."""
+    if any(path.is_relative_to(TESTS / slow) for slow in SLOW):
+        return False
+    return any(
+        path.is_relative_to(TESTS / quick) or (TESTS / quick).is_relative_to(path)
+        for quick in QUICK
+    )
+
+
+def is_quick(item: pytest.Item) -> bool:
+    return not (item.get_closest_marker("slow") or item.get_closest_marker("nightly"))
+
+
+def wants_quick_tier(config: pytest.Config) -> bool:
+    """Return whether the command line names no tests. An exclusion like `-k "not x"` names none."""
+    keywords, markers = config.option.keyword, config.option.markexpr
+    paths = [(config.invocation_params.dir / name).resolve() for name in config.args]
+    return (
+        all(map(TESTS.resolve().is_relative_to, paths))
+        and all(text.startswith("not ") for text in (keywords, markers) if text)
+        and not any(tier in markers for tier in ("slow", "nightly"))
+        and not _repeats_failures(config)
+    )
+
+
+def _repeats_failures(config: pytest.Config) -> bool:
+    """`--last-failed` names the tests that have failed, if there are any."""
+    return bool(config.getoption("lf", default=False) and config.cache.get("cache/lastfailed", {}))
