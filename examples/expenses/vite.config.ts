@@ -3,10 +3,15 @@ import { type Connect, defineConfig } from "vite";
 
 // Any page can read scripts and styles without CORS. Yours load only pictures and media that way.
 const guard: Connect.NextHandleFunction = ({ headers }, response, next) =>
-  headers.origin || /image|audio|video/.test(`${headers["sec-fetch-dest"]}`) ? next() : response.writeHead(403).end();
+  headers.origin || /image|audio|video/.test(`${headers["sec-fetch-dest"]}`)
+    ? next()
+    : response.writeHead(403).end();
 
 export default defineConfig({
-  plugins: [react(), { name: "guard", configureServer: (server) => void server.middlewares.use(guard) }],
+  plugins: [
+    react(),
+    { name: "guard", configureServer: (server) => void server.middlewares.use(guard) },
+  ],
   base: "./",
   publicDir: false, // Import pictures and fonts instead.
   logLevel: "warn",

@@ -89,8 +89,12 @@
   window.describe = (node) => {
     if (node.nodeType !== Node.ELEMENT_NODE) return node.textContent;
     const attributes = Object.fromEntries([...node.attributes].map((one) => [one.name, one.value]));
-    if (node.matches("input")) Object.assign(attributes, { value: node.value, disabled: node.disabled });
-    const shown = [...node.childNodes].filter((one) => !one.matches?.("[hidden], script, noscript"));
+    if (node.matches("input")) {
+      Object.assign(attributes, { value: node.value, disabled: node.disabled });
+    }
+    const shown = [...node.childNodes].filter(
+      (one) => !one.matches?.("[hidden], script, noscript"),
+    );
     return [node.localName, attributes, shown.map(describe), elements.push(node) - 1];
   };
 }

@@ -7,7 +7,10 @@
 
 const KEYS = 256;
 const BATCH_DELAY = 25; // milliseconds that messages to one follower wait, as in our pages
-const PROPOSE = 1, APPEND = 2, ANSWER = 3, DONE = 4; // the first byte; a number of 4 bytes follows
+const PROPOSE = 1,
+  APPEND = 2,
+  ANSWER = 3,
+  DONE = 4; // the first byte; a number of 4 bytes follows
 
 const peers = []; // { channel, connection }, in the order of the windows without this one
 const latin1 = new TextDecoder("latin1");
@@ -218,7 +221,11 @@ function summary(latencies, wall, batch) {
   const count = latencies.length;
   const at = (share) => latencies[Math.min(Math.floor(count * share), count - 1)] / 1000;
   return {
-    operations: count * batch, seconds: wall / 1000, p50: at(0.5), p99: at(0.99), longest: at(1),
+    operations: count * batch,
+    seconds: wall / 1000,
+    p50: at(0.5),
+    p99: at(0.99),
+    longest: at(1),
   };
 }
 

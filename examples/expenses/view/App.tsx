@@ -35,15 +35,28 @@ function Header({ room }: { room: Room }) {
   return (
     <Container component="header" size="xs" py="lg">
       <Group gap="xs">
-        <Title size="h2" flex={1}>Our trip</Title>
+        <Title size="h2" flex={1}>
+          Our trip
+        </Title>
         {canWrite && (
           <>
-            <Button variant="default" size="md" onClick={() => room.invite()}>Invite</Button>
-            <ActionIcon variant="default" size="input-md" aria-label="Menu" onClick={() => room.openMenu()}>☰</ActionIcon>
+            <Button variant="default" size="md" onClick={() => room.invite()}>
+              Invite
+            </Button>
+            <ActionIcon
+              variant="default"
+              size="input-md"
+              aria-label="Menu"
+              onClick={() => room.openMenu()}
+            >
+              ☰
+            </ActionIcon>
           </>
         )}
       </Group>
-      <Text role="status" size="sm" c="dimmed" mt="xs">{saving.message}</Text>
+      <Text role="status" size="sm" c="dimmed" mt="xs">
+        {saving.message}
+      </Text>
     </Container>
   );
 }

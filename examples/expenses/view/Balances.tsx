@@ -13,17 +13,27 @@ export default function Balances({ room }: { room: Room }) {
   const balances = query.balances();
   return (
     <Stack>
-      <Title order={2} size="h4">{money(query.total())}, split equally</Title>
+      <Title order={2} size="h4">
+        {money(query.total())}, split equally
+      </Title>
       <Stack role="list">
         {Object.entries(balances).map(([person, cents]) => (
           <Group key={person} role="listitem" gap="sm" wrap="nowrap">
             <Avatar name={nameOf(person)} color="blue" aria-hidden />
-            <Text fw={500} flex={1} truncate>{nameOf(person)}</Text>
-            <Text fw={600} c={cents < 0 ? "var(--mantine-color-error)" : undefined}>{describe(cents)}</Text>
+            <Text fw={500} flex={1} truncate>
+              {nameOf(person)}
+            </Text>
+            <Text fw={600} c={cents < 0 ? "var(--mantine-color-error)" : undefined}>
+              {describe(cents)}
+            </Text>
           </Group>
         ))}
       </Stack>
-      {canWrite && !(me.id in balances) && <Button size="md" onClick={() => room.do.join()}>Count me in</Button>}
+      {canWrite && !(me.id in balances) && (
+        <Button size="md" onClick={() => room.do.join()}>
+          Count me in
+        </Button>
+      )}
     </Stack>
   );
 }

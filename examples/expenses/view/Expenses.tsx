@@ -1,4 +1,15 @@
-import { Avatar, Box, Button, CloseButton, Group, Paper, Stack, Text, TextInput, Title } from "@mantine/core";
+import {
+  Avatar,
+  Box,
+  Button,
+  CloseButton,
+  Group,
+  Paper,
+  Stack,
+  Text,
+  TextInput,
+  Title,
+} from "@mantine/core";
 import { type SubmitEvent, useState, useSyncExternalStore } from "react";
 import { money } from "./money";
 import type { Room } from "./room";
@@ -9,20 +20,32 @@ export function Expenses({ room }: { room: Room }) {
   return (
     <Stack>
       {canWrite && <AddForm room={room} />}
-      <Title order={2} size="h4" mt="xs">{money(query.total())} in total</Title>
-      {newestFirst.length === 0 && <Text c="dimmed">Add what you have paid, then invite the others.</Text>}
+      <Title order={2} size="h4" mt="xs">
+        {money(query.total())} in total
+      </Title>
+      {newestFirst.length === 0 && (
+        <Text c="dimmed">Add what you have paid, then invite the others.</Text>
+      )}
       <Stack role="list">
         {newestFirst.map(([id, { title, cents, payer }]) => (
           <Group key={id} role="listitem" gap="sm" wrap="nowrap">
             <Avatar name={nameOf(payer)} color="blue" aria-hidden />
             <Box flex={1} miw={0}>
-              <Text fw={500} truncate>{title}</Text>
-              <Text size="sm" c="dimmed" truncate>Paid by {nameOf(payer)}</Text>
+              <Text fw={500} truncate>
+                {title}
+              </Text>
+              <Text size="sm" c="dimmed" truncate>
+                Paid by {nameOf(payer)}
+              </Text>
             </Box>
             <Text fw={600}>{money(cents)}</Text>
             <Box w={34}>
               {query.can_delete({ id, person: me.id }) && (
-                <CloseButton size="lg" aria-label={`Delete ${title}`} onClick={() => room.do.delete({ id })} />
+                <CloseButton
+                  size="lg"
+                  aria-label={`Delete ${title}`}
+                  onClick={() => room.do.delete({ id })}
+                />
               )}
             </Box>
           </Group>
@@ -68,9 +91,18 @@ function AddForm({ room }: { room: Room }) {
     <Paper component="form" autoComplete="off" withBorder p="md" onSubmit={submit}>
       <Group align="start" gap="sm">
         <TextInput label="What for" placeholder="Groceries" flex={3} {...field("title")} />
-        <TextInput label="Amount" placeholder="0.00" inputMode="decimal" leftSection="€" flex={2} {...field("amount")} />
+        <TextInput
+          label="Amount"
+          placeholder="0.00"
+          inputMode="decimal"
+          leftSection="€"
+          flex={2}
+          {...field("amount")}
+        />
       </Group>
-      <Button type="submit" size="md" mt="md" fullWidth>Add expense</Button>
+      <Button type="submit" size="md" mt="md" fullWidth>
+        Add expense
+      </Button>
     </Paper>
   );
 }

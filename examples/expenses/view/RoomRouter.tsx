@@ -15,5 +15,9 @@ export function RoomRouter({ room, children }: { room: Room; children: ReactNode
     }),
     [room],
   );
-  return <Router location={route} navigator={navigator}>{children}</Router>;
+  return (
+    <Router location={route} navigator={navigator}>
+      {children}
+    </Router>
+  );
 }

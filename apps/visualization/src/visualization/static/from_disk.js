@@ -18,15 +18,22 @@
 
   const load = (src) =>
     new Promise((resolve, reject) => {
-      document.head.append(Object.assign(document.createElement("script"), { src, onload: resolve, onerror: reject }));
+      document.head.append(
+        Object.assign(document.createElement("script"), { src, onload: resolve, onerror: reject }),
+      );
     });
 
   const start = async (scripts, first) => {
     await Promise.all(scripts.map(load));
     await Promise.all(waiting);
     const imports = {};
-    for (const [url, file] of files) if (url.endsWith(".mjs")) imports[url] = URL.createObjectURL(file);
-    const map = Object.assign(document.createElement("script"), { type: "importmap", text: JSON.stringify({ imports }) });
+    for (const [url, file] of files) {
+      if (url.endsWith(".mjs")) imports[url] = URL.createObjectURL(file);
+    }
+    const map = Object.assign(document.createElement("script"), {
+      type: "importmap",
+      text: JSON.stringify({ imports }),
+    });
     document.head.append(map);
     const fetchOther = globalThis.fetch;
     globalThis.fetch = async (url, options) =>

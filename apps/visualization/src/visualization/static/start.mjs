@@ -14,6 +14,10 @@ try {
   button.textContent = "Reload the page";
   button.disabled = false;
   button.onclick = () => location.reload();
-  document.querySelector("#lesson-text").textContent =
-    `Python could not start: ${String(error.message ?? error).trim().split("\n").pop()}`;
+  document.querySelector("#lesson-text").textContent = `Python could not start: ${String(
+    error.message ?? error,
+  )
+    .trim()
+    .split("\n")
+    .pop()}`;
 }

@@ -81,7 +81,8 @@ async function loadSite() {
 }
 
 // Even if the view is broken, the member runs, so that its data can be saved as a file.
-const loadView = () => config.view && import(new URL(config.view, location.href)).catch((error) => error);
+const loadView = () =>
+  config.view && import(new URL(config.view, location.href)).catch((error) => error);
 
 // Lets later visits start in a third of the time.
 function storeSnapshot() {
@@ -195,7 +196,10 @@ try {
     showError(error.message, error.hint);
   } else {
     showError(
-      `This page could not start: ${String(error.message ?? error).trim().split("\n").pop()}`,
+      `This page could not start: ${String(error.message ?? error)
+        .trim()
+        .split("\n")
+        .pop()}`,
       "Check your connection, then try again. The browser's console has the details.",
     );
   }

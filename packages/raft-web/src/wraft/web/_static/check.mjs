@@ -86,8 +86,13 @@ function judge([failure], reach) {
     return ["works", answer, failure ? "Some steps fail, but one way that works is enough." : ""];
   }
   if (!reach.has("local")) return ["fails", failure.message, failure.visitor];
-  report.push("", "Same network only. Other networks need a keeper (--keep), or a STUN or TURN server.");
-  const advice = failure ? `${failure.message} ${failure.visitor ?? ""}` : "Put all devices on the same Wi-Fi.";
+  report.push(
+    "",
+    "Same network only. Other networks need a keeper (--keep), or a STUN or TURN server.",
+  );
+  const advice = failure
+    ? `${failure.message} ${failure.visitor ?? ""}`
+    : "Put all devices on the same Wi-Fi.";
   return ["local", "This device can connect to others in the same network only.", advice];
 }
 

@@ -124,7 +124,11 @@ async function reachSite(way) {
 async function reachServer(way) {
   if (!window.RTCPeerConnection) {
     const text = "This browser cannot connect to other devices directly (it has no WebRTC).";
-    throw new Failed(text, { visitor: "Use another browser.", owner: "A keeper relays for it.", stops: true });
+    throw new Failed(text, {
+      visitor: "Use another browser.",
+      owner: "A keeper relays for it.",
+      stops: true,
+    });
   }
   const shown = publicAddress(way.url);
   const address = shown.replace(/^ws/, "http");
@@ -333,14 +337,21 @@ async function connectTwo(way) {
   const { first } = way;
   const second = await enterRoom(way, (signal) => other.receive(signal));
   const config = { iceServers: first.iceServers };
-  const to = (from, { member }) => (body) => from.send({ type: "signal", to: member, body });
+  const to =
+    (from, { member }) =>
+    (body) =>
+      from.send({ type: "signal", to: member, body });
   const one = new End(config, to(first, second));
   const other = new End(config, to(second, first));
   way.receive = (signal) => one.receive(signal);
-  await openChannel(one, other, new Failed("This browser opens no connection, even to itself.", {
-    visitor: "A setting, an extension or a firewall may block WebRTC. Try another browser.",
-    owner: "The server works.",
-  }));
+  await openChannel(
+    one,
+    other,
+    new Failed("This browser opens no connection, even to itself.", {
+      visitor: "A setting, an extension or a firewall may block WebRTC. Try another browser.",
+      owner: "The server works.",
+    }),
+  );
   way.reach.add("local");
   return "Two connections from here have met through the meeting server.";
 }
@@ -352,7 +363,10 @@ function pack(...items) {
     if (typeof item !== "string") return [0xc4, item.byteLength, ...new Uint8Array(item)];
     const text = new TextEncoder().encode(item);
     const size = text.length;
-    return [...(size < 32 ? [0xa0 + size] : size < 256 ? [0xd9, size] : [0xda, size >> 8, size]), ...text];
+    return [
+      ...(size < 32 ? [0xa0 + size] : size < 256 ? [0xd9, size] : [0xda, size >> 8, size]),
+      ...text,
+    ];
   };
   return Uint8Array.of(0x90 + items.length, ...items.flatMap(encode));
 }
@@ -361,32 +375,50 @@ function pack(...items) {
 // are those of wraft/transport/keeper/_frames.py.
 async function enterKeeper(address, { token, sockets }) {
   const [HELLO, COPY] = [2, 3];
-  const failed = new Failed("The server that relays between networks does not let this device in.", {
-    visitor: ANOTHER_NETWORK,
-    owner:
-      `A keeper must run at ${publicAddress(address)}, with that host as its --keep-host, and accept the ` +
-      "site's token if it requires one. A member started with `wraft run --keeper` logs the reason.",
-  });
+  const failed = new Failed(
+    "The server that relays between networks does not let this device in.",
+    {
+      visitor: ANOTHER_NETWORK,
+      owner:
+        `A keeper must run at ${publicAddress(address)}, with that host as its --keep-host, and accept the ` +
+        "site's token if it requires one. A member started with `wraft run --keeper` logs the reason.",
+    },
+  );
   const keys = await crypto.subtle.generateKey("Ed25519", false, ["sign", "verify"]);
   const url = new URL(address);
   url.pathname = url.pathname.replace(/\/+$/, "") || "/keeper/v1";
   const host = `${url.hostname.replace(/[[\]]/g, "")}:${url.port || (url.protocol === "wss:" ? 443 : 80)}`;
   const socket = Object.assign(new WebSocket(url), { binaryType: "arraybuffer" });
   sockets.push(socket);
-  const receive = () => within(new Promise((resolve, reject) => {
-    socket.onmessage = ({ data }) => resolve(new Uint8Array(data));
-    socket.onclose = () => reject(failed);
-  }), failed);
+  const receive = () =>
+    within(
+      new Promise((resolve, reject) => {
+        socket.onmessage = ({ data }) => resolve(new Uint8Array(data));
+        socket.onclose = () => reject(failed);
+      }),
+      failed,
+    );
   const signed = pack("wraft keeper hello 1", (await receive()).slice(4, 36), "check", host);
   const signature = await crypto.subtle.sign("Ed25519", keys.privateKey, signed);
-  socket.send(pack(HELLO, await crypto.subtle.exportKey("raw", keys.publicKey), signature, "check", token, host));
+  socket.send(
+    pack(
+      HELLO,
+      await crypto.subtle.exportKey("raw", keys.publicKey),
+      signature,
+      "check",
+      token,
+      host,
+    ),
+  );
   if ((await receive())[1] !== COPY) throw failed;
 }
 
 async function useKeeper(way) {
   if (!way.keepers.length) return { missing: "This site has none." };
   way.sockets = [];
-  await Promise.any(way.keepers.map((url) => enterKeeper(url, way))).catch(({ errors }) => Promise.reject(errors[0]));
+  await Promise.any(way.keepers.map((url) => enterKeeper(url, way))).catch(({ errors }) =>
+    Promise.reject(errors[0]),
+  );
   way.reach.add("keeper");
   return "It connects devices in any network.";
 }

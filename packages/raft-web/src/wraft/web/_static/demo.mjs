@@ -12,7 +12,8 @@ function survey(windows) {
   const present = running.filter(({ report, isCutOff }) => report.peers > 0 && !isCutOff);
   const term = Math.max(0, ...present.map(({ report }) => report.term));
   const agreeing = present.filter(({ report }) => report.term === term && report.hasLeader);
-  const leader = agreeing.length >= 2 ? agreeing.find(({ report }) => report.role === "leader") : undefined;
+  const leader =
+    agreeing.length >= 2 ? agreeing.find(({ report }) => report.role === "leader") : undefined;
   return {
     running,
     present,
@@ -22,25 +23,41 @@ function survey(windows) {
     isFormed: running.some(({ report }) => report.voters === windows.length),
     pending: running.filter(({ report }) => report.pending > 0),
     lastIndex: Math.max(0, ...running.map(({ report }) => report.log.at(-1)?.index ?? 0)),
-    lastCommand: leader?.report.log.findLast((entry) => entry.isCommand && entry.isCommitted)?.index ?? 0,
+    lastCommand:
+      leader?.report.log.findLast((entry) => entry.isCommand && entry.isCommitted)?.index ?? 0,
     isServerDown: running.length > 0 && running.every(({ report }) => report.introducer === "lost"),
   };
 }
 
 function summarize({ running, present, absent, leader, term, isFormed, isServerDown }, windows) {
   const failed = windows.filter(({ error }) => error).map(({ name }) => name);
-  let failure = failed.length ? ` See the error in ${new Intl.ListFormat("en").format(failed)}.` : "";
-  if (failure && isServerDown && isLocal) failure = " To reconnect a window, run “make demo” again.";
+  let failure = failed.length
+    ? ` See the error in ${new Intl.ListFormat("en").format(failed)}.`
+    : "";
+  if (failure && isServerDown && isLocal) {
+    failure = " To reconnect a window, run “make demo” again.";
+  }
   if (leader && isFormed) {
-    const who = present.length === 3 ? "All three windows are connected." : "Two of three windows are a majority.";
+    const who =
+      present.length === 3
+        ? "All three windows are connected."
+        : "Two of three windows are a majority.";
     return `${leader.name} leads in term ${term}. ${who}${isServerDown ? " The server is down." : ""}${failure}`;
   }
   if (failure) return `The cluster is not complete.${failure}`;
-  if (!running.length && absent.length === 3) return "All windows are closed. Reopen two to continue.";
-  if (absent.length >= 2 && isFormed) return "No majority: changes wait until two windows are connected.";
+  if (!running.length && absent.length === 3) {
+    return "All windows are closed. Reopen two to continue.";
+  }
+  if (absent.length >= 2 && isFormed) {
+    return "No majority: changes wait until two windows are connected.";
+  }
   if (!running.length) return "Starting Python in each window…";
-  if (!isFormed && absent.length) return "The cluster needs all three windows to form. Bring them back.";
-  return isFormed && present.length >= 2 ? "The windows are electing a leader…" : "The windows are connecting…";
+  if (!isFormed && absent.length) {
+    return "The cluster needs all three windows to form. Bring them back.";
+  }
+  return isFormed && present.length >= 2
+    ? "The windows are electing a leader…"
+    : "The windows are connecting…";
 }
 
 // Returns a check for each suggestion, by its id. A check is called with each survey, and returns
@@ -50,7 +67,10 @@ function newChecks() {
   return {
     add({ leader, lastIndex, lastCommand }) {
       if (leader) firstIndex ??= lastIndex;
-      return lastCommand > firstIndex && `A majority stored it as entry ${lastCommand}, so it is committed.`;
+      return (
+        lastCommand > firstIndex &&
+        `A majority stored it as entry ${lastCommand}, so it is committed.`
+      );
     },
     elect({ leader, term, absent, isFormed }) {
       if (!leader || !isFormed) return false;
@@ -66,7 +86,11 @@ function newChecks() {
       return `${waiting.name} had no majority, so your change had to wait.`;
     },
     reopen({ leader }) {
-      return leader && waiting?.report?.pending === 0 && "The majority came back, and committed your change.";
+      return (
+        leader &&
+        waiting?.report?.pending === 0 &&
+        "The majority came back, and committed your change."
+      );
     },
     serverless({ isServerDown, lastIndex, lastCommand }) {
       indexAtStop = isServerDown ? (indexAtStop ?? lastIndex) : undefined;
@@ -124,18 +148,30 @@ for (const element of document.querySelectorAll("[data-if]")) {
 }
 
 // The visualization is built separately, so a site may lack it.
-fetch("visualization/", { method: "HEAD" }).then(({ ok }) => (byId("visualization").hidden = !ok), () => {});
+fetch("visualization/", { method: "HEAD" }).then(
+  ({ ok }) => (byId("visualization").hidden = !ok),
+  () => {},
+);
 
 const origins = await siteOrigins().catch(() => undefined);
 if (!window.RTCPeerConnection) {
-  refuse("The windows cannot connect, because this browser has no WebRTC. Enable it, or use another browser.");
+  refuse(
+    "The windows cannot connect, because this browser has no WebRTC. Enable it, or use another browser.",
+  );
 } else if (!origins) {
-  refuse("The windows cannot start, because site.json did not load. Check that the server is running, then reload.");
+  refuse(
+    "The windows cannot start, because site.json did not load. Check that the server is running, then reload.",
+  );
 } else if (origins.length < 3) {
-  refuse(`Three windows need three host names, but this site has ${origins.length || "none listed"}. The apps above work with one.`);
+  refuse(
+    `Three windows need three host names, but this site has ${origins.length || "none listed"}. The apps above work with one.`,
+  );
 } else if (!origins.includes(location.origin)) {
   const href = origins[0] + location.pathname + location.search;
-  refuse("The windows run at ", Object.assign(document.createElement("a"), { href, textContent: href }));
+  refuse(
+    "The windows run at ",
+    Object.assign(document.createElement("a"), { href, textContent: href }),
+  );
 } else {
   run(origins);
 }

@@ -10,7 +10,8 @@
   // If a module cannot be loaded or parsed, none runs, so none can report it.
   const root = document.documentElement;
   const field = (name) => document.querySelector(`[data-field="${name}"]`);
-  const UPLOAD = "If that does not help, the owner of the site must upload its files again, unaltered.";
+  const UPLOAD =
+    "If that does not help, the owner of the site must upload its files again, unaltered.";
 
   const show = async (message, hint) => {
     await window.lastViewShown;
@@ -22,7 +23,9 @@
       field("error-text").textContent = message;
       field("error-hint").textContent = hint;
       field("retry").onclick = () => location.reload();
-      for (const one of document.querySelectorAll("[data-screen]")) one.hidden = one.dataset.screen !== "error";
+      for (const one of document.querySelectorAll("[data-screen]")) {
+        one.hidden = one.dataset.screen !== "error";
+      }
       root.dataset.raft = "error";
       document.getElementById("raft-error").focus();
     }
@@ -35,7 +38,9 @@
 
   // The browser says neither which module failed nor why, so request each one again.
   const diagnose = async (url) => {
-    const response = await fetch(url, { cache: "reload" }).catch((error) => ({ status: error.message }));
+    const response = await fetch(url, { cache: "reload" }).catch((error) => ({
+      status: error.message,
+    }));
     if (!response.ok) return missing(`${url} (${response.status})`);
     const type = response.headers.get("Content-Type");
     if (/(java|ecma)script/i.test(type)) return undefined;
@@ -48,11 +53,16 @@
   const onError = async ({ target, filename, message }) => {
     const main = document.querySelector("script[data-main]");
     if (target === main) {
-      const preloads = [...document.querySelectorAll("link[rel=modulepreload]")].map(({ href }) => href);
+      const preloads = [...document.querySelectorAll("link[rel=modulepreload]")].map(
+        ({ href }) => href,
+      );
       const errors = await Promise.all([main.src, ...preloads].map(diagnose));
       show(...(errors.find(Boolean) ?? missing(`${main.src} or a file that it imports`)));
     } else if (main && filename?.endsWith(".mjs") && filename.startsWith(new URL(".", main.src))) {
-      show(`This page could not start: ${message} (${filename}).`, `Try again, or update your browser. ${UPLOAD}`);
+      show(
+        `This page could not start: ${message} (${filename}).`,
+        `Try again, or update your browser. ${UPLOAD}`,
+      );
     }
   };
   addEventListener("error", onError, { capture: true });

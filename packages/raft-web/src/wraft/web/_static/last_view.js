@@ -67,8 +67,9 @@
     const view = document.createElement("div");
     if (!(kept || empty.hasChildNodes())) return onlyViews || keepTyping(view);
     view.style.display = "contents";
-    if (kept) view.setHTML(kept.html, { sanitizer: SANITIZER }); // never runs a script
-    else view.append(empty);
+    if (kept) {
+      view.setHTML(kept.html, { sanitizer: SANITIZER }); // never runs a script
+    } else view.append(empty);
     // The view, and what is typed into it, belong to this address.
     addEventListener("hashchange", () => root.dataset.raft === "loading" && location.reload());
     await Promise.all(setStyles("all").map(loaded));
@@ -79,7 +80,9 @@
     part("last-view-text").textContent = kept
       ? `As of ${timeText(kept.time)}. Opening…`
       : `Opening ${kind === "empty" ? "a new" : key === "" ? "your" : "the shared"} ${noun}…`;
-    part("last-view-text").after(...document.querySelectorAll("#raft-shell progress, [data-field=amount]"));
+    part("last-view-text").after(
+      ...document.querySelectorAll("#raft-shell progress, [data-field=amount]"),
+    );
     app.append(view);
     root.dataset.lastView = kind;
     app.hidden = bar.hidden = false;
@@ -134,7 +137,10 @@
 
   const ANY_FIELD = /^(text|search|email|tel|url|number|date|time|month|week|select-one)/;
   const idOf = (field) =>
-    JSON.stringify([field.name, field.ariaLabel ?? ((!field.name && labelOf(field)) || field.placeholder)]);
+    JSON.stringify([
+      field.name,
+      field.ariaLabel ?? ((!field.name && labelOf(field)) || field.placeholder),
+    ]);
   const caretOf = (field) => [field.selectionStart, field.selectionEnd];
   const isPasted = (field, text) => field.matches("input[data-paste]") && /[\r\n]/.test(text);
   const typedPlace = (key = keyInAddress()) => `raft-web-typed/${name}/${key}`;
@@ -144,7 +150,10 @@
     if (!field.labels?.length) return undefined;
     const isCaption = (text) =>
       text.data.trim() && !field.contains(text) ? NodeFilter.FILTER_ACCEPT : NodeFilter.FILTER_SKIP;
-    return document.createTreeWalker(field.labels[0], NodeFilter.SHOW_TEXT, isCaption).nextNode()?.data.trim();
+    return document
+      .createTreeWalker(field.labels[0], NodeFilter.SHOW_TEXT, isCaption)
+      .nextNode()
+      ?.data.trim();
   }
 
   function focus(field, caret) {
@@ -193,8 +202,14 @@
     const read = (area) =>
       Object.keys(area)
         .filter((place) => place.startsWith(submittedPlace(key)))
-        .map((place) => ({ place, texts: JSON.parse(area[place]), remove: () => area.removeItem(place) }));
-    return [localStorage, sessionStorage].flatMap(read).sort((a, b) => (a.place < b.place ? -1 : 1));
+        .map((place) => ({
+          place,
+          texts: JSON.parse(area[place]),
+          remove: () => area.removeItem(place),
+        }));
+    return [localStorage, sessionStorage]
+      .flatMap(read)
+      .sort((a, b) => (a.place < b.place ? -1 : 1));
   }
 
   const textsOf = (submitted) => submitted.flatMap(({ texts }) => Object.values(texts));
@@ -219,7 +234,8 @@
       const texts = textsOf(submittedTo(key()));
       part("waiting").textContent = texts.length ? `Waiting: ${quoted(texts)}` : "";
     };
-    const store = () => attempt(() => sessionStorage.setItem(place, JSON.stringify({ typed, top })));
+    const store = () =>
+      attempt(() => sessionStorage.setItem(place, JSON.stringify({ typed, top })));
     let { focused } = stored;
     for (const [id, field] of fields) {
       field.value = typed[id] ?? field.value;
@@ -312,7 +328,8 @@
         if (!["", text, initial.get(id)].includes(field.value)) rejected.push(field.value);
         type(field, isPasted(field, text) ? text.replace(/[\r\n]+/g, " ") : text);
         // The browser reports a change only if the user has made it.
-        const change = () => edited.has(field) && field.dispatchEvent(new Event("change", { bubbles: true }));
+        const change = () =>
+          edited.has(field) && field.dispatchEvent(new Event("change", { bubbles: true }));
         if (!field.form) field.addEventListener("blur", change, { once: true });
       }
       return form;
@@ -332,7 +349,8 @@
     const lines = [
       homeless.length && `This ${noun} has no place for what you typed: ${quoted(homeless)}`,
       rejected.length && `This was not added: ${quoted(rejected)}`,
-      stray.length && `You typed this for a new ${noun} that never opened: ${quoted(textsOf(stray))}`,
+      stray.length &&
+        `You typed this for a new ${noun} that never opened: ${quoted(textsOf(stray))}`,
     ].filter(Boolean);
     if (!lines.length) return;
     const notice = part("not-entered");
@@ -355,12 +373,16 @@
 
   const edited = new WeakSet();
   app.addEventListener("input", ({ target }) => edited.add(target), { capture: true });
-  app.addEventListener("change", ({ target }) => target.form || edited.delete(target), { capture: true });
+  app.addEventListener("change", ({ target }) => target.form || edited.delete(target), {
+    capture: true,
+  });
 
   // When the page is left, its address may already be that of another cluster. Viewers store nothing.
   let runningKey = false;
   onScreen((screen) => {
-    if (screen !== "error") runningKey = (screen === "running" && !hasMoved && keyInAddress()) || false;
+    if (screen !== "error") {
+      runningKey = (screen === "running" && !hasMoved && keyInAddress()) || false;
+    }
   });
 
   // Stores what is typed into the running app and its scroll position, for `keepTyping` after a reload.
@@ -376,8 +398,9 @@
     }
     const focused = app.contains(active) ? idOf(active) : undefined;
     const stored = { typed, focused, caret: caretOf(active), top: scrollY };
-    if (focused || scrollY || Object.keys(typed).length) sessionStorage.setItem(place, JSON.stringify(stored));
-    else sessionStorage.removeItem(place);
+    if (focused || scrollY || Object.keys(typed).length) {
+      sessionStorage.setItem(place, JSON.stringify(stored));
+    } else sessionStorage.removeItem(place);
   }
 
   // --- the copy for the next visit --------------------------------------------------------------
@@ -424,7 +447,9 @@
     if (runningKey) attempt(storeTyped);
     attempt(keep);
   });
-  document.addEventListener("visibilitychange", () => attempt(document.hidden ? keep : enterLeftovers));
+  document.addEventListener("visibilitychange", () =>
+    attempt(document.hidden ? keep : enterLeftovers),
+  );
   // For boot.mjs. A cluster that is opened from the overview has had no `keepTyping`.
   window.lastViewShown = attempt(show).then(() => onScreen(enterLeftovers));
 }

@@ -53,7 +53,8 @@ async function bytesOf(response) {
 // Runs pyodide.asm.mjs, and returns its export. It may arrive with gzip, so `import` cannot read it;
 // and the Content-Security-Policy allows no script from a blob.
 async function evaluate(response) {
-  const source = new TextDecoder().decode(await bytesOf(response))
+  const source = new TextDecoder()
+    .decode(await bytesOf(response))
     .replaceAll("import.meta.url", '""') // only for Node.js, and for a default that Pyodide replaces
     .replace("export default ", "return ");
   return { default: Function(`"use strict";${source}`)() };
@@ -94,8 +95,9 @@ async function place({ API, ENV, FS }, files, link) {
     const [, folder, file] = /^(.*)\/(.*)$/.exec(library + name);
     if (!made.has(folder)) FS.mkdirTree(folder);
     made.add(folder);
-    if (link && file.endsWith(".so")) await FS.preloadFile(folder, file, content.slice(), true, true);
-    else FS.writeFile(library + name, content, { canOwn: true });
+    if (link && file.endsWith(".so")) {
+      await FS.preloadFile(folder, file, content.slice(), true, true);
+    } else FS.writeFile(library + name, content, { canOwn: true });
   }
 }
 
@@ -115,7 +117,8 @@ async function load({ pyodide, abi }, shared, read, options) {
   ]);
   // Pyodide has no option for the WebAssembly. It fetches it before it calls createPyodideModule.
   const { fetch } = globalThis;
-  globalThis.fetch = (...request) => (`${request[0]}` === url ? Promise.resolve(wasm) : fetch(...request));
+  globalThis.fetch = (...request) =>
+    `${request[0]}` === url ? Promise.resolve(wasm) : fetch(...request);
   // If the WebAssembly does not compile, Pyodide only logs a warning, and waits forever.
   const { instantiateStreaming } = WebAssembly;
   const failure = new Promise((_, reject) => {

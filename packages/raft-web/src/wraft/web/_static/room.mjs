@@ -56,7 +56,10 @@ function keyPart(_, value) {
 function keyOf(args) {
   const isPlain = isObject(args) && !(Symbol.iterator in args);
   const byName = ([one], [other]) => (one < other ? -1 : 1);
-  return JSON.stringify(isPlain ? Object.fromEntries(Object.entries(args).sort(byName)) : args, keyPart);
+  return JSON.stringify(
+    isPlain ? Object.fromEntries(Object.entries(args).sort(byName)) : args,
+    keyPart,
+  );
 }
 
 // Returns a function to call when the state has changed. It returns a new `snapshot.query`, so
@@ -97,7 +100,14 @@ export function mountModule(module, element, python) {
     if (!error || shown.has(error)) return;
     if (isObject(error)) shown.add(error);
     if (isRejection && isRefusal(error)) call("show_refusal", error.message);
-    else python.report(String(error.message ?? error).trim().split("\n").pop());
+    else {
+      python.report(
+        String(error.message ?? error)
+          .trim()
+          .split("\n")
+          .pop(),
+      );
+    }
   }
 
   function attempt(action) {

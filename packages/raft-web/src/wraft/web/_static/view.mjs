@@ -50,7 +50,10 @@ function fieldsOf(form, submitter) {
   const values = new Map();
   for (const field of [...form.elements].filter((one) => one.name && counts(one))) {
     if (field.type === "checkbox" && field.hasAttribute("value")) {
-      values.set(field.name, [values.get(field.name) ?? [], field.checked ? field.value : []].flat());
+      values.set(
+        field.name,
+        [values.get(field.name) ?? [], field.checked ? field.value : []].flat(),
+      );
     } else values.set(field.name, valueOf(field));
   }
   return Object.fromEntries(values);
@@ -89,10 +92,12 @@ function fill(dom, force) {
 
 // The possible outcomes of submitting a form.
 function submission(form) {
-  const parts = [...form.querySelectorAll("input:not([type=file]), textarea, option")].map((dom) => {
-    const name = dom.matches("option") ? "selected" : isBox(dom) ? "checked" : "value";
-    return { dom, name, sent: dom[name] };
-  });
+  const parts = [...form.querySelectorAll("input:not([type=file]), textarea, option")].map(
+    (dom) => {
+      const name = dom.matches("option") ? "selected" : isBox(dom) ? "checked" : "value";
+      return { dom, name, sent: dom[name] };
+    },
+  );
   return {
     reset() {
       HTMLFormElement.prototype.reset.call(form);
@@ -138,7 +143,9 @@ function moveRow(row, group, next) {
 // A skipped group keeps its last height, and would move the page when it comes into view later.
 function remeasure(group) {
   group.style.contentVisibility = "visible";
-  requestAnimationFrame(() => requestAnimationFrame(() => (group.style.contentVisibility = "auto")));
+  requestAnimationFrame(() =>
+    requestAnimationFrame(() => (group.style.contentVisibility = "auto")),
+  );
 }
 
 function balanceGroups(list) {
@@ -200,7 +207,9 @@ const changing = new Set();
 
 function undoTranslation(dom) {
   const nodes = ownNodes.get(dom);
-  if (nodes?.some((one) => one instanceof Text && one.parentNode !== dom)) dom.replaceChildren(...nodes);
+  if (nodes?.some((one) => one instanceof Text && one.parentNode !== dom)) {
+    dom.replaceChildren(...nodes);
+  }
   changing.add(dom);
 }
 
@@ -224,7 +233,11 @@ const hasText = (node) => typeof node === "string" || (Array.isArray(node) && no
 
 function outline(node) {
   if (Array.isArray(node)) return `[${node.map(outline).join("\0")}]`;
-  return node?.tag ? `<${node.tag} ${node.key} ${node.props.name}>` : node == null ? "" : `"${node}`;
+  return node?.tag
+    ? `<${node.tag} ${node.key} ${node.props.name}>`
+    : node == null
+      ? ""
+      : `"${node}`;
 }
 
 // When rows move, a click may land on another row than the one that the user aimed at.
@@ -322,7 +335,8 @@ let extension;
 function extendPage(top) {
   extension?.style.cancel();
   const minHeight = `${top + innerHeight}px`;
-  extension = top > 0 ? { top, style: holdStyle(document.documentElement, { minHeight }) } : undefined;
+  extension =
+    top > 0 ? { top, style: holdStyle(document.documentElement, { minHeight }) } : undefined;
 }
 
 addEventListener("scroll", () => scrollY < extension?.top - 1 && extendPage(scrollY));
@@ -369,7 +383,8 @@ function keepRowsInPlace(root) {
     const isScrolled = seen.length > 0 && scrollY > 0; // At the top, new rows should come into view.
     return () => {
       const staying = seen.filter(isStacked);
-      const isEmptied = extension && seen.length > 0 && !measureRows(root).filter(isOnScreen).some(isStacked);
+      const isEmptied =
+        extension && seen.length > 0 && !measureRows(root).filter(isOnScreen).some(isStacked);
       if (isEmptied) extendPage(0); // Otherwise the user would look at a blank screen.
       if (isOwn) return;
       const anchor = findAnchor(staying);

@@ -39,7 +39,9 @@ export function setText(element, text) {
 export async function siteOrigins() {
   const { hosts = [] } = await (await fetch("site.json", { cache: "no-cache" })).json();
   const withPort = (host) => (/:\d+$/.test(host) ? host : `${host}:${location.port}`);
-  return [...new Set(hosts.map((host) => new URL(`${location.protocol}//${withPort(host)}`).origin))];
+  return [
+    ...new Set(hosts.map((host) => new URL(`${location.protocol}//${withPort(host)}`).origin)),
+  ];
 }
 
 class AppWindow {
@@ -55,7 +57,10 @@ class AppWindow {
     this.#group = group;
     this.name = `Window ${number}`;
     this.url = url;
-    this.panel = Object.assign(document.createElement("section"), { className: "window", innerHTML: PANEL });
+    this.panel = Object.assign(document.createElement("section"), {
+      className: "window",
+      innerHTML: PANEL,
+    });
     this.panel.ariaLabel = this.part("h2").textContent = this.name;
     this.part(".host").textContent = url.hostname;
     this.part(".close").onclick = () => {
@@ -112,7 +117,11 @@ class AppWindow {
   async #checkLoaded(frame) {
     const isMissing = () => frame === this.frame && !this.#hasLoaded;
     if (!isMissing()) return;
-    const options = { mode: "no-cors", cache: "no-store", signal: AbortSignal.timeout(LOAD_TIMEOUT) };
+    const options = {
+      mode: "no-cors",
+      cache: "no-store",
+      signal: AbortSignal.timeout(LOAD_TIMEOUT),
+    };
     const answers = await fetch(this.url, options).catch(() => false);
     if (!isMissing()) return;
     this.#startError = answers
@@ -125,7 +134,9 @@ class AppWindow {
     if (!this.frame) return "Closed";
     if (this.#startError) return "Stopped";
     if (!this.isReady) return "Starting Python…";
-    if (!this.report) return this.#group.key || this === this.#group.all[0] ? "Opening…" : "Waiting for Window 1";
+    if (!this.report) {
+      return this.#group.key || this === this.#group.all[0] ? "Opening…" : "Waiting for Window 1";
+    }
     return ROLES[this.report.role] + (this.isCutOff ? ", cut off" : "");
   }
 
@@ -148,7 +159,9 @@ class AppWindow {
     for (const { index, term, text, isCommitted } of log) {
       const row = body.insertRow();
       row.className = isCommitted ? "committed" : "uncommitted";
-      for (const cell of [index, term, text, isCommitted ? "✓" : "not yet"]) row.insertCell().textContent = cell;
+      for (const cell of [index, term, text, isCommitted ? "✓" : "not yet"]) {
+        row.insertCell().textContent = cell;
+      }
     }
   }
 }
@@ -162,10 +175,14 @@ export class Windows extends EventTarget {
   constructor(container, origins, app) {
     super();
     const { pathname } = new URL(`${app}/`, location.href);
-    this.all = origins.slice(0, 3).map((origin, index) => new AppWindow(this, index + 1, new URL(origin + pathname)));
+    this.all = origins
+      .slice(0, 3)
+      .map((origin, index) => new AppWindow(this, index + 1, new URL(origin + pathname)));
     container.replaceChildren(...this.all.map(({ panel }) => panel));
     addEventListener("message", ({ data, source, origin }) => {
-      const sender = this.all.find(({ frame, url }) => frame?.contentWindow === source && url.origin === origin);
+      const sender = this.all.find(
+        ({ frame, url }) => frame?.contentWindow === source && url.origin === origin,
+      );
       if (sender) this.#onMessage(sender, data);
     });
   }

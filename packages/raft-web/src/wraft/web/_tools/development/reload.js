@@ -10,9 +10,16 @@
 
   // The page opens something new if it finds nothing. Python starts later than this.
   // Only windows.html can embed this page, so no other site can delete the data with a link.
-  if (sessionStorage.getItem(START_OVER) || (parent !== window && location.search === "?start-over")) {
+  if (
+    sessionStorage.getItem(START_OVER) ||
+    (parent !== window && location.search === "?start-over")
+  ) {
     sessionStorage.removeItem(START_OVER);
-    history.replaceState(null, "", location.pathname + (parent === window ? "" : "?window") + location.hash);
+    history.replaceState(
+      null,
+      "",
+      location.pathname + (parent === window ? "" : "?window") + location.hash,
+    );
     localStorage.clear();
     // Nothing waits for this, because the new data has another key, and so other databases.
     indexedDB.databases().then((all) => all.forEach(({ name }) => indexedDB.deleteDatabase(name)));
@@ -63,11 +70,17 @@
     );
     // Skip library frames, which do not tell the author what to change. The traceback has them.
     const last = places.findLast(({ file }) => own.includes(file.split("/")[0]));
-    const message = text.trim().split("\n").findLast((line) => /^\w/.test(line));
+    const message = text
+      .trim()
+      .split("\n")
+      .findLast((line) => /^\w/.test(line));
     const details = document.createElement("details");
     details.append(element("summary", "Traceback"), element("pre", text));
     const parts = last
-      ? [element("p", `src/${last.file}, line ${last.line}`), element("pre", last.code ?? "", "code")]
+      ? [
+          element("p", `src/${last.file}, line ${last.line}`),
+          element("pre", last.code ?? "", "code"),
+        ]
       : [];
     show(message ?? "Python has an error", ...parts, details);
   }
@@ -102,7 +115,11 @@
   new EventSource("../dev/events").onmessage = ({ data }) => {
     const now = JSON.parse(data);
     if (now.error) {
-      show(now.error.message, element("p", now.error.place), element("pre", now.error.code, "code"));
+      show(
+        now.error.message,
+        element("p", now.error.place),
+        element("pre", now.error.code, "code"),
+      );
     } else if (now.page !== page) {
       if (parent === window) location.reload();
       else parent.postMessage({ kind: "outdated" }, "*");

@@ -15,7 +15,9 @@ export function App({ room }: { room: Room }) {
 
 // What has not changed keeps its identity, so `memo` skips it.
 const List = memo(function List({ room, items }: { room: Room; items: State["items"] }) {
-  const rows = Object.entries(items).map(([id, item]) => <Row key={id} room={room} id={id} item={item} />);
+  const rows = Object.entries(items).map(([id, item]) => (
+    <Row key={id} room={room} id={id} item={item} />
+  ));
   return <ul>{rows}</ul>;
 });
 
