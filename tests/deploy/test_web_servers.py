@@ -102,7 +102,7 @@ def published() -> Path:
 
 def test_all_that_a_first_visit_loads_is_sent_in_5_mb(published: Path, tmp_path: Path) -> None:
     worker = (published / "sw.js").read_text(encoding="utf-8")
-    files = json.loads(worker.partition("FILES = ")[2].partition(";")[0])
+    files = json.loads(json.loads(worker.partition("FILES = JSON.parse(")[2].partition(");")[0]))
     total = 0
     with deployed(published, tmp_path) as setup:
         for name in ("index.html", "todo/index.html", "check/index.html", "sw.js", *files):

@@ -135,8 +135,9 @@ def test_three_windows_follow_the_code_and_keep_their_data(
 @pytest.fixture
 def counting(context: BrowserContext, site: Site) -> Page:
     """The page with three windows, each of which only shows how often it was told to reload."""
-    file = resources.files("wraft.web._tools.development") / "windows.html"
-    site.add("/windows.html", file.read_text().replace("{{name}}", "counting"))
+    folder = resources.files("wraft.web._tools.development")
+    site.add("/windows.html", (folder / "windows.html").read_text().replace("{{name}}", "counting"))
+    site.add("/dev/front.mjs", (folder / "front.mjs").read_bytes())
     for name in "windows.css", "windows.mjs":
         site.add(f"/dev/{name}", static_part(name))
     page = context.new_page()

@@ -148,7 +148,7 @@ def check_pages(site: dict[str, bytes], out: Path) -> None:
     mqtt = imports["imports"]["mqtt"].removeprefix("../")
     assert mqtt in site
     worker = site["sw.js"].decode()
-    kept = json.loads(worker.partition("const FILES = ")[2].partition(";")[0])
+    kept = json.loads(json.loads(worker.partition("FILES = JSON.parse(")[2].partition(");")[0]))
     versioned = {name for name in site if name.startswith(("packages/", "pyodide/", "static/"))}
     plain = {name for name in versioned if not name.endswith((".br", ".gz"))}
     assert plain - set(kept) == {mqtt, *left_out}

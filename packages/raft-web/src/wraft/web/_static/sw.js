@@ -1,10 +1,13 @@
 // Keeps the newest complete version of the site, so that its pages open without a network.
 // The builder fills in the version, its pages, and the files that they use.
 const VERSION = "{{version}}";
-const PAGES = {{pages}};
-const FILES = {{files}};
+/** @type {string[]} */
+const PAGES = JSON.parse("{{pages}}");
+/** @type {string[]} */
+const FILES = JSON.parse("{{files}}");
 // Firefox reports no error if a connection ends early. A truncated file must never be cached.
-const DIGESTS = {{digests}};
+/** @type {Record<string, string>} */
+const DIGESTS = JSON.parse("{{digests}}");
 
 const scope = registration.scope;
 const name = scope + VERSION;

@@ -168,9 +168,9 @@ def service_worker(
     return _fill(
         "sw.js",
         version=version,
-        pages=json.dumps(pages),
-        files=json.dumps(files),
-        digests=json.dumps(digests),
+        pages=_escaped_json(pages),
+        files=_escaped_json(files),
+        digests=_escaped_json(digests),
     )
 
 
@@ -209,6 +209,11 @@ def _import_map(imports: Mapping[str, str]) -> str:
 def _script(value: Mapping[str, Any]) -> str:
     """Return JSON for a script element, which "<" could end."""
     return json.dumps(value).replace("<", "\\u003c")
+
+
+def _escaped_json(value: object) -> str:
+    """Return JSON to put between the double quotes of a JavaScript string."""
+    return json.dumps(json.dumps(value))[1:-1]
 
 
 def _fill(template: str, **values: str) -> str:

@@ -221,6 +221,7 @@ class DevSite:
         )
         page = page.replace("<head>", f"<head>\n{script}", 1)
         self.files[f"/{self.app.name}/"] = page.encode()
+        self.files["/dev/front.mjs"] = _part("front.mjs")
         self.files["/dev/reload.js"] = _part("reload.js")
         for shared in "framed.js", "windows.css", "windows.mjs":
             self.files[f"/dev/{shared}"] = static_part(shared)
