@@ -1,6 +1,7 @@
 // Runs before each page: injects a device's faults, and describes what the page shows.
 {
-  const faults = (window.faults ??= {});
+  window.faults ??= {};
+  const { faults } = window;
   const canSend = () => !["offline", "dead"].includes(faults.connectivity);
   const canReceive = () => canSend() && faults.connectivity !== "deaf";
   const sleep = (milliseconds) => new Promise((done) => setTimeout(done, milliseconds));
@@ -85,7 +86,8 @@
     }
   }).observe(document, { subtree: true, attributeFilter: ["data-works", "data-raft"] });
 
-  const elements = (window.elements = []);
+  const elements = [];
+  window.elements = elements;
   window.describe = (node) => {
     if (node.nodeType !== Node.ELEMENT_NODE) return node.textContent;
     const attributes = Object.fromEntries([...node.attributes].map((one) => [one.name, one.value]));
@@ -95,6 +97,6 @@
     const shown = [...node.childNodes].filter(
       (one) => !one.matches?.("[hidden], script, noscript"),
     );
-    return [node.localName, attributes, shown.map(describe), elements.push(node) - 1];
+    return [node.localName, attributes, shown.map(window.describe), elements.push(node) - 1];
   };
 }

@@ -151,7 +151,8 @@ function onStored(number) {
 }
 
 function replicate(_, done) {
-  const number = (lastNumber = (lastNumber + 1) >>> 0);
+  lastNumber = (lastNumber + 1) >>> 0;
+  const number = lastNumber;
   waiting.set(number, { copies: 0, done });
   const message = messageFrame(number);
   peers[0].channel.send(message);
@@ -205,7 +206,8 @@ function run({ seconds, depth, batch, from }) {
       const started = performance.now();
       outstanding++;
       write(++number, () => {
-        const now = (ended = performance.now());
+        const now = performance.now();
+        ended = now;
         latencies.push(now - started);
         outstanding--;
         if (now < until) start();

@@ -2,8 +2,8 @@ import { ActionIcon, Button, Container, Group, MantineProvider, Text, Title } fr
 import { lazy, Suspense, useSyncExternalStore } from "react";
 import { Navigate, NavLink, Route, Routes } from "react-router";
 import { Expenses } from "./Expenses";
-import type { Room } from "./room";
 import { RoomRouter } from "./RoomRouter";
+import type { Room } from "./room";
 
 const Balances = lazy(() => import("./Balances"));
 

@@ -10,14 +10,11 @@ try {
   python.pyimport("visualization.page").Page(document.querySelector("#page"));
 } catch (error) {
   console.error(error);
-  const button = document.querySelector("#resume");
+  const button = /** @type {HTMLButtonElement} */ (document.querySelector("#resume"));
   button.textContent = "Reload the page";
   button.disabled = false;
   button.onclick = () => location.reload();
-  document.querySelector("#lesson-text").textContent = `Python could not start: ${String(
-    error.message ?? error,
-  )
-    .trim()
-    .split("\n")
-    .pop()}`;
+  const message = String(error.message ?? error);
+  const lastLine = message.trim().split("\n").pop();
+  document.querySelector("#lesson-text").textContent = `Python could not start: ${lastLine}`;
 }

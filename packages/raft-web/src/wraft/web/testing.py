@@ -361,7 +361,7 @@ def _is_control(element: Element) -> bool:
 
 
 def _value(field: Element, content: object) -> object:
-    """Return the value that handlers receive from a field. Mirrors `valueOf` in `view.mjs`."""
+    """Return what handlers receive from a field. Mirrors `fieldValue` in `view.mjs`."""
     if field.tag == "select" and field.attributes.get("multiple"):
         return content if isinstance(content, list) else [str(content)]
     match field.attributes.get("type"):

@@ -32,9 +32,10 @@ function downloadAll(sizes, fail) {
   let loaded = 0;
   let left = Object.keys(sizes).length;
   const [stalled] = document.getElementById("raft-stalled").getAnimations();
+  const progress = /** @type {HTMLProgressElement} */ (field("progress"));
   const show = () => {
     if (stalled && root.dataset.raft === "loading") stalled.currentTime = 0;
-    field("progress").value = left ? loaded / total : 1;
+    progress.value = left ? loaded / total : 1;
     // Python takes seconds to start. A full count would look as if the download were stuck.
     field("amount").textContent = left ? `${Math.floor((100 * loaded) / total)} %` : "Starting…";
   };
@@ -42,9 +43,12 @@ function downloadAll(sizes, fail) {
     const size = (await isGzip(response)) ? compressed : plain;
     const reader = response.body.getReader();
     let received = 0;
-    for (let part; (part = (await reader.read()).value); show()) {
+    while (true) {
+      const { done, value: part } = await reader.read();
+      if (done) break;
       received += part.length;
       loaded += (part.length * compressed) / size;
+      show();
     }
     // Firefox reports no error if the connection ends early, and Pyodide would wait forever.
     if (received < size) throw new Error(`${response.url} (cut off)`);
@@ -82,7 +86,7 @@ async function loadSite() {
 
 // Even if the view is broken, the member runs, so that its data can be saved as a file.
 const loadView = () =>
-  config.view && import(new URL(config.view, location.href)).catch((error) => error);
+  config.view && import(new URL(config.view, location.href).href).catch((error) => error);
 
 // Lets later visits start in a third of the time.
 function storeSnapshot() {
@@ -162,8 +166,8 @@ closeOnEscapeOrTap(foot);
 closeOnBack(foot);
 
 // The styles reserve space below the page for the messages and the status bar.
-new ResizeObserver(([{ target }]) => {
-  root.style.setProperty("--raft-foot", `${target.offsetHeight}px`);
+new ResizeObserver(() => {
+  root.style.setProperty("--raft-foot", `${foot.offsetHeight}px`);
 }).observe(foot);
 
 // If Pyodide cannot load a file, it may wait forever.
@@ -195,11 +199,10 @@ try {
   if (error instanceof CannotRun) {
     showError(error.message, error.hint);
   } else {
+    const message = String(error.message ?? error);
+    const lastLine = message.trim().split("\n").pop();
     showError(
-      `This page could not start: ${String(error.message ?? error)
-        .trim()
-        .split("\n")
-        .pop()}`,
+      `This page could not start: ${lastLine}`,
       "Check your connection, then try again. The browser's console has the details.",
     );
   }

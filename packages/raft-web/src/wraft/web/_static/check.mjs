@@ -1,6 +1,6 @@
 // The page /check: says why this device cannot connect to others. It needs no Python, so it answers
 // immediately, even where Python does not start.
-import { FIRST_STEPS, SERVER_STEPS, publicAddress } from "./connection_steps.mjs";
+import { FIRST_STEPS, publicAddress, SERVER_STEPS } from "./connection_steps.mjs";
 
 const OTHER_ERROR = "See the options of the introducer, and the console of this browser.";
 
@@ -65,7 +65,7 @@ function title(url) {
   report.push("", url);
 }
 
-// Returns the failures, and `reach`: the ways of connecting that work.
+// Returns the first failure, and `reach`: the ways of connecting that work.
 async function check() {
   const way = { reach: new Set() };
   const first = await go(FIRST_STEPS, way);
@@ -75,11 +75,11 @@ async function check() {
     if (way.urls.length > 1) title(publicAddress(url));
     failures.push(await go(SERVER_STEPS, { ...way, url }));
   }
-  return [[...failures, first].filter(Boolean), way.reach];
+  return { failure: [...failures, first].find(Boolean), reach: way.reach };
 }
 
 // Returns the result, the answer and the advice.
-function judge([failure], reach) {
+function judge({ failure, reach }) {
   if (reach.has("keeper") || (reach.has("local") && reach.size > 1)) {
     const where = reach.has("keeper") || reach.has("turn") ? "any network" : "most networks";
     const answer = `This device can connect to others in ${where}. If one is still missing, open this page there, too.`;
@@ -96,7 +96,7 @@ function judge([failure], reach) {
   return ["local", "This device can connect to others in the same network only.", advice];
 }
 
-function conclude([result, answer, advice]) {
+function conclude(result, answer, advice) {
   field("answer").textContent = answer;
   field("advice").textContent = advice;
   field("report").textContent = report.join("\n");
@@ -104,8 +104,9 @@ function conclude([result, answer, advice]) {
   document.documentElement.dataset.check = result;
 }
 
-document.addEventListener("click", async ({ target }) => {
-  const action = target.closest("[data-action]")?.dataset.action;
+document.addEventListener("click", async (event) => {
+  const target = /** @type {Element} */ (event.target);
+  const action = target.closest("[data-action]")?.getAttribute("data-action");
   if (action === "again") location.reload();
   if (action === "copy") {
     await navigator.clipboard.writeText(report.join("\n"));
@@ -113,4 +114,4 @@ document.addEventListener("click", async ({ target }) => {
   }
 });
 
-conclude(judge(...(await check())));
+conclude(...judge(await check()));

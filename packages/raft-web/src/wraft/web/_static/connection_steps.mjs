@@ -6,9 +6,11 @@ const TIMEOUT = 10_000; // milliseconds
 
 export class Failed extends Error {
   // `visitor` and `owner` say what each of them can do. `stops`: the next steps must fail, too.
-  constructor(text, { visitor, owner, stops = false }) {
+  constructor(text, { visitor, owner = undefined, stops = false }) {
     super(text);
-    Object.assign(this, { visitor, owner, stops });
+    this.visitor = visitor;
+    this.owner = owner;
+    this.stops = stops;
   }
 }
 
@@ -83,9 +85,10 @@ function openSocket(address) {
 async function enterBroker(address, room, member, receive) {
   const { default: mqtt } = await import("mqtt");
   const { url, username, password, iceServers, prefix } = parseAddress(address);
+  /** @type {import("mqtt").IClientOptions} */
   const options = { username, password, protocolVersion: 5, reconnectPeriod: 0 };
   const client = await mqtt.connectAsync(url, options, false);
-  client.on("message", (_topic, body) => receive(JSON.parse(body)));
+  client.on("message", (_topic, body) => receive(JSON.parse(body.toString())));
   const topic = (name) => `${prefix}${room}/${name}`;
   await client.subscribeAsync(topic(member));
   const send = ({ to, body }) => client.publish(topic(to), JSON.stringify(body));
@@ -240,6 +243,7 @@ function askStun(server) {
       "Then it needs a keeper, or a TURN server that uses TCP, best with TLS on port 443.",
   });
   let errors = 0;
+  /** @type {Promise<void>} */
   const told = new Promise((resolve, reject) => {
     connection.onicecandidateerror = () => (errors += 1);
     connection.onicecandidate = ({ candidate }) => {
@@ -267,6 +271,7 @@ class End {
     this.connection.onicecandidate = ({ candidate }) => send({ candidate });
     this.connection.onicecandidateerror = ({ errorCode }) => (this.error = errorCode);
     this.send = send;
+    /** @type {Promise<void>} */
     this.described = new Promise((resolve) => (this.onDescribed = resolve));
   }
 

@@ -1,6 +1,6 @@
 // The demo's front page: says what the three windows are doing, and ticks off each suggestion once
 // their reports confirm it.
-import { Windows, setText, siteOrigins } from "./windows.mjs";
+import { setText, siteOrigins, Windows } from "./windows.mjs";
 
 const byId = (id) => document.getElementById(id);
 const isLocal = /(^|\.)localhost$/.test(location.hostname);

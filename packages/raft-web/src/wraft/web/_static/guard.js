@@ -38,9 +38,12 @@
 
   // The browser says neither which module failed nor why, so request each one again.
   const diagnose = async (url) => {
-    const response = await fetch(url, { cache: "reload" }).catch((error) => ({
-      status: error.message,
-    }));
+    let response;
+    try {
+      response = await fetch(url, { cache: "reload" });
+    } catch (error) {
+      return missing(`${url} (${error.message})`);
+    }
     if (!response.ok) return missing(`${url} (${response.status})`);
     const type = response.headers.get("Content-Type");
     if (/(java|ecma)script/i.test(type)) return undefined;
@@ -58,7 +61,11 @@
       );
       const errors = await Promise.all([main.src, ...preloads].map(diagnose));
       show(...(errors.find(Boolean) ?? missing(`${main.src} or a file that it imports`)));
-    } else if (main && filename?.endsWith(".mjs") && filename.startsWith(new URL(".", main.src))) {
+    } else if (
+      main &&
+      filename?.endsWith(".mjs") &&
+      filename.startsWith(new URL(".", main.src).href)
+    ) {
       show(
         `This page could not start: ${message} (${filename}).`,
         `Try again, or update your browser. ${UPLOAD}`,

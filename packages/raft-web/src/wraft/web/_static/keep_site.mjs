@@ -26,7 +26,7 @@ export async function reload() {
 }
 
 async function ownRegistration() {
-  const registration = await serviceWorker?.getRegistration(scope).catch(() => {});
+  const registration = await serviceWorker?.getRegistration(scope).catch(() => undefined);
   return registration?.scope === scope ? registration : undefined;
 }
 
@@ -57,6 +57,7 @@ async function nextVersion() {
       setTimeout(done, BACKGROUND_TIMEOUT);
     });
   }
+  /** @type {RequestInit} */
   const options = { cache: "no-cache", signal: AbortSignal.timeout(TIMEOUT) };
   const page = await fetch(location.pathname, options)
     .then((response) => response.text())
@@ -128,7 +129,9 @@ document.addEventListener("visibilitychange", () => document.hidden || checkSoon
 setInterval(checkSoon, HOUR);
 
 // A user who reloads expects the newest version, but the worker has served its cached one.
-const [navigation] = performance.getEntriesByType("navigation");
+const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (
+  performance.getEntriesByType("navigation")
+);
 if (serviceWorker?.controller && navigation?.type === "reload") requestUpdate();
 
 export async function keepSite() {

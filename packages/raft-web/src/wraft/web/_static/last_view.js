@@ -23,6 +23,7 @@
   window.wasActiveAtStart = navigator.userActivation?.hasBeenActive;
 
   // Returns the key in the address, or "" if it opens what was used last, or else undefined.
+  /** @param {Location | URL} address */
   function keyInAddress({ hash, search } = location) {
     const [, key, rest] = /^#?([0-9a-f]{32}(?=\/|$))?(.*)/i.exec(hash);
     // Without a key, a query may be what is left of a damaged link (page/urls.py).
@@ -61,7 +62,10 @@
     const found = bookmark();
     if (key === "" && found && !chosen()) return; // The overview asks (app_host.py).
     const kept = found && app.setHTML && JSON.parse(localStorage.getItem(`${found.place}/view`));
-    const empty = document.getElementById("raft-empty-view").content;
+    const template = /** @type {HTMLTemplateElement} */ (
+      document.getElementById("raft-empty-view")
+    );
+    const empty = template.content;
     const onlyViews = LINK_TO_VIEW.test(location.hash);
     if (key === undefined && !onlyViews) return;
     const view = document.createElement("div");
@@ -76,7 +80,7 @@
     // Only a new state is really empty. For any other, shell.css blurs the view's text.
     const kind = kept ? "last" : found || key !== "" ? "unknown" : "empty";
     const bar = part("last-view");
-    if (kept) bar.lastChild.style.minHeight = `${kept.lineHeight}px`;
+    if (kept) bar.querySelector(".line").style.minHeight = `${kept.lineHeight}px`;
     part("last-view-text").textContent = kept
       ? `As of ${timeText(kept.time)}. Opening…`
       : `Opening ${kind === "empty" ? "a new" : key === "" ? "your" : "the shared"} ${noun}…`;
@@ -153,7 +157,7 @@
     return document
       .createTreeWalker(field.labels[0], NodeFilter.SHOW_TEXT, isCaption)
       .nextNode()
-      ?.data.trim();
+      ?.nodeValue.trim();
   }
 
   function focus(field, caret) {
@@ -190,6 +194,7 @@
 
   function storeSubmitted(key, texts) {
     const order = `${Date.now()}-${String(submissions++).padStart(6, "0")}`;
+    /** @type {[string, string]} */
     const item = [`${submittedPlace(key)}${order}-${Math.random()}`, JSON.stringify(texts)];
     try {
       localStorage.setItem(...item);
@@ -287,7 +292,8 @@
     const scroll = () => {
       if (isDone) observer.disconnect();
       else scrollTo(0, top);
-      return (isDone ||= root.dataset.raft === "running" && scrollY >= top - 1);
+      isDone ||= root.dataset.raft === "running" && scrollY >= top - 1;
+      return isDone;
     };
     const observer = new ResizeObserver(scroll);
     observer.observe(app);
@@ -322,7 +328,9 @@
         if (!initial.has(id)) initial.set(id, field.value);
         if (isPasted(field, text)) {
           const event = new Event("paste", { bubbles: true, cancelable: true });
-          (event.clipboardData = new DataTransfer()).setData("text", text);
+          const clipboardData = new DataTransfer();
+          clipboardData.setData("text", text);
+          Object.assign(event, { clipboardData });
           if (!field.dispatchEvent(event)) continue;
         } else form = field.form;
         if (!["", text, initial.get(id)].includes(field.value)) rejected.push(field.value);
@@ -356,7 +364,7 @@
     const notice = part("not-entered");
     notice.hidden = false;
     notice.firstChild.textContent = lines.join(". ");
-    notice.lastChild.onclick = () => {
+    notice.querySelector("button").onclick = () => {
       for (const one of stray) one.remove();
       notice.hidden = true;
     };
@@ -373,15 +381,14 @@
 
   const edited = new WeakSet();
   app.addEventListener("input", ({ target }) => edited.add(target), { capture: true });
-  app.addEventListener("change", ({ target }) => target.form || edited.delete(target), {
-    capture: true,
-  });
+  const onChange = ({ target }) => target.form || edited.delete(target);
+  app.addEventListener("change", onChange, { capture: true });
 
   // When the page is left, its address may already be that of another cluster. Viewers store nothing.
-  let runningKey = false;
+  let runningKey = null;
   onScreen((screen) => {
     if (screen !== "error") {
-      runningKey = (screen === "running" && !hasMoved && keyInAddress()) || false;
+      runningKey = (screen === "running" && !hasMoved && keyInAddress()) || null;
     }
   });
 
@@ -419,7 +426,7 @@
   function keep() {
     const found = root.dataset.raft === "running" && bookmark(runningKey);
     if (!found) return;
-    const lineHeight = part("bar")?.lastElementChild.offsetHeight;
+    const lineHeight = /** @type {HTMLElement} */ (part("bar")?.lastElementChild)?.offsetHeight;
     const view = JSON.stringify({ time: Date.now(), lineHeight, html: copyTop(app).innerHTML });
     if (view.length > MAX_LENGTH) localStorage.removeItem(`${found.place}/view`);
     else localStorage.setItem(`${found.place}/view`, view);
@@ -436,7 +443,8 @@
 
   let timer;
   const keepSoon = () => {
-    timer ??= setTimeout(() => {
+    if (timer) return;
+    timer = setTimeout(() => {
       timer = undefined;
       attempt(keep);
     }, QUIET);

@@ -20,7 +20,9 @@ export function resolve(config, base) {
 // --- downloads ----------------------------------------------------------------------------------
 
 export async function download(url) {
-  const response = await fetch(url).catch((error) => ({ status: error.message }));
+  const response = await fetch(url).catch((error) => {
+    throw new Error(`${url} (${error.message})`);
+  });
   if (!response.ok) throw new Error(`${url} (${response.status})`);
   return response;
 }
@@ -64,7 +66,11 @@ async function evaluate(response) {
 function split(bytes) {
   let at = bytes.indexOf(10) + 1;
   const sizes = JSON.parse(new TextDecoder().decode(bytes.subarray(0, at)));
-  return Object.entries(sizes).map(([name, size]) => [name, bytes.subarray(at, (at += size))]);
+  return Object.entries(sizes).map(([name, size]) => {
+    const start = at;
+    at += size;
+    return [name, bytes.subarray(start, at)];
+  });
 }
 
 const unpack = async (urls, read) =>
@@ -117,8 +123,8 @@ async function load({ pyodide, abi }, shared, read, options) {
   ]);
   // Pyodide has no option for the WebAssembly. It fetches it before it calls createPyodideModule.
   const { fetch } = globalThis;
-  globalThis.fetch = (...request) =>
-    `${request[0]}` === url ? Promise.resolve(wasm) : fetch(...request);
+  globalThis.fetch = (request, options) =>
+    `${request}` === url ? Promise.resolve(wasm) : fetch(request, options);
   // If the WebAssembly does not compile, Pyodide only logs a warning, and waits forever.
   const { instantiateStreaming } = WebAssembly;
   const failure = new Promise((_, reject) => {

@@ -55,7 +55,7 @@ function keyPart(_, value) {
 // The order of the arguments does not matter, but that within a dict may.
 function keyOf(args) {
   const isPlain = isObject(args) && !(Symbol.iterator in args);
-  const byName = ([one], [other]) => (one < other ? -1 : 1);
+  const byName = (one, other) => (one[0] < other[0] ? -1 : 1);
   return JSON.stringify(
     isPlain ? Object.fromEntries(Object.entries(args).sort(byName)) : args,
     keyPart,
@@ -181,10 +181,12 @@ export function mountModule(module, element, python) {
     });
 
   const commands = {};
-  const command = (_, name) =>
-    typeof name === "string" && name !== "then"
-      ? (commands[`do ${name}`] ??= (args) => propose(name, args))
-      : undefined;
+  const command = (_, name) => {
+    if (typeof name !== "string" || name === "then") return undefined;
+    const key = `do ${name}`;
+    commands[key] ??= (args) => propose(name, args);
+    return commands[key];
+  };
   const room = Object.freeze({
     get,
     subscribe(listener) {

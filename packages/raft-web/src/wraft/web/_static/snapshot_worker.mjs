@@ -1,7 +1,7 @@
 // Makes the snapshot from which later visits start.
 import { storeSnapshot } from "./python.mjs";
 
-onmessage = async ({ data }) => {
+self.onmessage = async ({ data }) => {
   try {
     await storeSnapshot(data);
   } catch (error) {

@@ -29,7 +29,7 @@ async function fetchPage(path) {
 
 async function fetchFile(path) {
   const integrity = DIGESTS[path];
-  let response = await fetch(scope + path, { integrity }).catch(() => {});
+  let response = await fetch(scope + path, { integrity }).catch(() => undefined);
   if (!response?.ok) {
     // A failed integrity check looks like a network error, so find out which it was.
     response = await fetch(scope + path, { cache: "reload" });

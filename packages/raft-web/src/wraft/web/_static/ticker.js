@@ -1,6 +1,6 @@
 // Wakes the page after the requested delay, in milliseconds. Only the last request counts.
 let timer;
-onmessage = ({ data }) => {
+self.onmessage = ({ data }) => {
   clearTimeout(timer);
   timer = setTimeout(postMessage, data, 0);
 };

@@ -3,7 +3,7 @@ import { h, render } from "./preact.mjs";
 
 const isBox = ({ type }) => type === "checkbox" || type === "radio";
 
-function valueOf(field) {
+function fieldValue(field) {
   if (field.type === "checkbox") return field.checked;
   if (field.type === "number" || field.type === "range") return field.valueAsNumber; // NaN: null
   if (field.type === "select-multiple") return [...field.selectedOptions].map((one) => one.value);
@@ -54,7 +54,7 @@ function fieldsOf(form, submitter) {
         field.name,
         [values.get(field.name) ?? [], field.checked ? field.value : []].flat(),
       );
-    } else values.set(field.name, valueOf(field));
+    } else values.set(field.name, fieldValue(field));
   }
   return Object.fromEntries(values);
 }
@@ -67,7 +67,7 @@ const fields = new WeakMap();
 const CHOICES = {
   configurable: true,
   get() {
-    return JSON.stringify(valueOf(this).sort());
+    return JSON.stringify(fieldValue(this).sort());
   },
   set(json) {
     const values = JSON.parse(json);
@@ -95,7 +95,7 @@ function submission(form) {
   const parts = [...form.querySelectorAll("input:not([type=file]), textarea, option")].map(
     (dom) => {
       const name = dom.matches("option") ? "selected" : isBox(dom) ? "checked" : "value";
-      return { dom, name, sent: dom[name] };
+      return { dom, name, sent: dom[name], fresh: undefined };
     },
   );
   return {
@@ -167,13 +167,17 @@ function drawRows(list, nodes, child) {
   // Most changes leave nearly all rows at both ends as they are.
   let [start, end, oldEnd] = [0, nodes.length, rows.length];
   while (start < end && rows[start]?.node === nodes[start]) start++;
-  while (start < Math.min(end, oldEnd) && rows[oldEnd - 1].node === nodes[end - 1]) end--, oldEnd--;
+  while (start < Math.min(end, oldEnd) && rows[oldEnd - 1].node === nodes[end - 1]) {
+    end--;
+    oldEnd--;
+  }
   const old = rows.slice(start, oldEnd).map((row, index) => Object.assign(row, { index }));
   const byKey = new Map(old.map((row) => [row.node.key, row]));
   const drawn = nodes.slice(start, end).map((node) => {
     const row = byKey.get(node.key) ?? { root: document.createElement("div") };
     byKey.delete(node.key);
-    render(child((row.node = node)), row.root);
+    row.node = node;
+    render(child(node), row.root);
     return row.root.firstChild ? Object.assign(row, { dom: row.root.firstChild, index: -1 }) : row;
   });
   const staying = new Set(drawn);
@@ -423,7 +427,9 @@ export function mount(root, onEvent) {
   const child = (node) => {
     if (Array.isArray(node)) return node.map(child);
     if (!node?.tag) return node;
-    return node.key == null ? make(node) : (node.vnode ??= h(Keyed, { key: node.key, node }));
+    if (node.key == null) return make(node);
+    node.vnode ??= h(Keyed, { key: node.key, node });
+    return node.vnode;
   };
 
   function make(node) {
@@ -502,7 +508,7 @@ export function mount(root, onEvent) {
       value = fieldsOf(currentTarget, event.submitter);
       form = submission(currentTarget);
     } else if (kind === "change" || kind === "input") {
-      value = valueOf(target);
+      value = fieldValue(target);
       const all = target.type === "radio" ? root.querySelectorAll("input") : [];
       const group = [...all].filter((one) => one.name === target.name);
       if (kind === "change") delivered = [target, ...group];
@@ -522,12 +528,13 @@ export function mount(root, onEvent) {
   return function show(json) {
     const [freed, nodes] = JSON.parse(json);
     for (const id of freed) known.delete(id);
-    const active = document.activeElement;
+    const active = /** @type {HTMLElement} */ (document.activeElement);
     const usesKeys = root.contains(active) && active.matches(":focus-visible");
     const around = usesKeys ? surroundings(active, root) : [];
     const restoreRows = watchRows({ isOwn: Boolean(typedIn) || address !== location.hash });
     address = location.hash;
-    const then = (afterDrawing = []);
+    const then = [];
+    afterDrawing = then;
     try {
       const view = resolve(nodes);
       if (hasText(view) || ownNodes.has(root)) undoTranslation(root);

@@ -117,6 +117,7 @@ class AppWindow {
   async #checkLoaded(frame) {
     const isMissing = () => frame === this.frame && !this.#hasLoaded;
     if (!isMissing()) return;
+    /** @type {RequestInit} */
     const options = {
       mode: "no-cors",
       cache: "no-store",
@@ -188,6 +189,7 @@ export class Windows extends EventTarget {
   }
 
   // Opens all windows. `isNew` and `route` are for the first one: see `Instruction`.
+  /** @param {{ isNew?: boolean, route?: string, query?: string }} options */
   start({ isNew, route, query } = {}) {
     this.key = "";
     this.#choice = { isNew, route };

@@ -5,5 +5,5 @@ import { brotliCompressSync, constants, gunzipSync } from "node:zlib";
 
 // Quality 11 takes twice as long, and saves 4 %.
 const params = { [constants.BROTLI_PARAM_QUALITY]: 10, [constants.BROTLI_PARAM_LGWIN]: 24 };
-const path = await json(process.stdin);
+const path = /** @type {string} */ (await json(process.stdin));
 await writeFile(path, brotliCompressSync(gunzipSync(await readFile(path)), { params }));

@@ -7,7 +7,7 @@ import { makeSnapshot } from "../../_static/python.mjs";
 
 process.env.TZ = "UTC"; // the same on every machine
 const { config, target } = JSON.parse(await text(process.stdin));
-const read = async (path) => new Response(await readFile(path));
+const read = async (path) => new Response(new Uint8Array(await readFile(path)));
 const memory = await makeSnapshot({ ...config, pyodide: `${process.argv[2]}/` }, read);
 await writeFile(target, gzipSync(memory));
 process.exit(0); // the timers of Pyodide would keep the process alive

@@ -1,5 +1,5 @@
 // Runs windows.html: shows the app in three windows, and reloads them when its sources change.
-import { Windows, siteOrigins } from "./windows.mjs";
+import { siteOrigins, Windows } from "./windows.mjs";
 
 const container = document.getElementById("windows");
 const windows = new Windows(container, await siteOrigins(), container.dataset.app);
@@ -10,10 +10,9 @@ for (const one of windows.all) {
     textContent: "Alone",
   });
   one.part(".controls").append(link);
-  windows.addEventListener(
-    "change",
-    () => windows.key && (link.href = `${one.url}#${windows.key}`),
-  );
+  windows.addEventListener("change", () => {
+    if (windows.key) link.href = `${one.url}#${windows.key}`;
+  });
 }
 
 function startOver() {
@@ -39,7 +38,8 @@ function reloadNext() {
 }
 
 document.querySelector("#start-over").onclick = startOver;
-windows.addEventListener("window-message", ({ detail: { sender, message } }) => {
+windows.addEventListener("window-message", (event) => {
+  const { sender, message } = /** @type {CustomEvent} */ (event).detail;
   if (message.kind === "start-over") {
     startOver();
   } else if (message.kind === "outdated" && sender === reloading) {

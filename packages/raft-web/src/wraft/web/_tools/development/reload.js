@@ -22,7 +22,9 @@
     );
     localStorage.clear();
     // Nothing waits for this, because the new data has another key, and so other databases.
-    indexedDB.databases().then((all) => all.forEach(({ name }) => indexedDB.deleteDatabase(name)));
+    indexedDB.databases().then((all) => {
+      for (const { name } of all) indexedDB.deleteDatabase(name);
+    });
   }
 
   function startOver() {

@@ -25,7 +25,9 @@ const Row = memo(function Row({ room, id, item }: { room: Room; id: string; item
   return (
     <li>
       {item.text}
-      <button onClick={() => room.do.remove({ id })}>Remove</button>
+      <button type="button" onClick={() => room.do.remove({ id })}>
+        Remove
+      </button>
     </li>
   );
 });
@@ -48,7 +50,7 @@ function AddForm({ room }: { room: Room }) {
         value={text}
         onChange={(event) => setText(event.target.value)}
       />
-      <button>Add</button>
+      <button type="submit">Add</button>
     </form>
   );
 }
