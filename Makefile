@@ -89,16 +89,21 @@ docs: python npm ## build the documentation into build/docs/index.html
 ##@ Check a change
 
 .PHONY: fix
-fix: python ## apply ruff's automatic fixes and format the code
+fix: python npm ## apply the automatic fixes of ruff and Biome, and format the code
 	@$(BIN)/ruff check --fix
 	@$(BIN)/ruff format
+	@node_modules/.bin/biome check --write --error-on-warnings
 
 .PHONY: verify
-verify: python ## check style, types and import rules; changes nothing
+verify: python npm ## check style, types and import rules; changes nothing
 	@echo "== Checking rules (ruff check)"
 	@$(BIN)/ruff check
 	@echo "== Checking format (ruff format --check)"
 	@$(BIN)/ruff format --check
+	@echo "== Checking the JavaScript's rules and format (biome check)"
+	@node_modules/.bin/biome check --error-on-warnings
+	@echo "== Checking the JavaScript's types (tsc)"
+	@for config in tools/javascript/tsconfig.*.json; do node_modules/.bin/tsc --project $$config; done
 	@echo "== Checking types (mypy --strict)"
 	@$(BIN)/mypy --strict $(CHECKED)
 	@echo "== Checking who imports whom"

@@ -1,0 +1,2 @@
+// The builder copies Preact next to view.mjs.
+export * from "preact";
