@@ -144,7 +144,7 @@ test-integration: python npm browser relays hosts servers ## run the slower test
 ##@ Test in depth
 
 .PHONY: nightly
-nightly: python npm browser relays hosts servers ## run all remaining tests and new random histories; SEED= repeats a run
+nightly: python npm browser relays hosts servers ## run the nightly tests and new random histories; SEED= repeats a run
 	@$(REPORT_TIME); failed=0; \
 	echo "== To repeat this run: make nightly SEED=$(RUN_SEED)"; \
 	$(SUBMAKE) sim SEED=$(RUN_SEED) SEEDS=2000 || failed=1; \

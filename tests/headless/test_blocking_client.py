@@ -49,9 +49,7 @@ def variables(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, st
     [
         pytest.param(
             *case,
-            marks=pytest.mark.slow
-            if case == ("gevent", "preload", "used")
-            else pytest.mark.nightly,
+            marks=() if case == ("gevent", "preload", "used") else pytest.mark.nightly,
         )
         for case in [
             *product(("sync", "gthread", "gevent"), ("preload", "lazy"), ("used", "unused")),

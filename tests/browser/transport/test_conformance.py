@@ -6,7 +6,7 @@ from tests.browser.transport.conftest import Window
 from tools.harness.introducer import IntroducerProcess
 from wraft.testing.conformance import TransportConformance
 
-pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("kit")]
+pytestmark = pytest.mark.usefixtures("kit")
 
 SUITE = """
 import importlib, secrets, sys

@@ -7,7 +7,7 @@ import pytest
 from tools.harness.postgresql import Postgresql
 
 
-@pytest.fixture(params=["sqlite", pytest.param("postgresql", marks=pytest.mark.slow)])
+@pytest.fixture(params=["sqlite", "postgresql"])
 def location(request: pytest.FixtureRequest, tmp_path: Path) -> str:
     """An empty database, for `--keep`."""
     if request.param == "sqlite":
