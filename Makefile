@@ -107,7 +107,7 @@ verify: python npm ## check style, types and import rules; changes nothing
 	@echo "== Checking types (mypy --strict)"
 	@$(BIN)/mypy --strict $(CHECKED)
 	@echo "== Checking who imports whom"
-	@$(BIN)/lint-imports --config tools/import_contracts.toml --cache-dir build/import-linter \
+	@$(BIN)/lint-imports tools/import_contracts.toml --cache-dir build/import-linter \
 	    >build/imports.txt || { cat build/imports.txt; exit 1; }
 	@$(BIN)/python -m tools.purity
 
