@@ -90,7 +90,7 @@ docs: python npm ## build the documentation into build/docs/index.html
 
 .PHONY: fix
 fix: python npm ## apply the automatic fixes of ruff and Biome, and format the code
-	@$(BIN)/ruff check --fix
+	@$(BIN)/ruff check --fix-only
 	@$(BIN)/ruff format
 	@node_modules/.bin/biome check --write --error-on-warnings
 
@@ -148,7 +148,7 @@ nightly: python npm browser relays hosts servers ## run the nightly tests and ne
 	@$(REPORT_TIME); failed=0; \
 	echo "== To repeat this run: make nightly SEED=$(RUN_SEED)"; \
 	$(SUBMAKE) sim SEED=$(RUN_SEED) SEEDS=2000 || failed=1; \
-	$(SUBMAKE) sim-product SEED=$(RUN_SEED) || failed=1; \
+	$(SUBMAKE) sim-product SEED=$(RUN_SEED) PLANS=200 || failed=1; \
 	for profile in keepers stranded-keepers keeper-changes context edits; do \
 	    $(SUBMAKE) sim SEED=$(RUN_SEED) SEEDS=200 PROFILE=$$profile || failed=1; \
 	done; \

@@ -17,7 +17,7 @@ from hypothesis import HealthCheck, configuration, settings
 from tests import tiers
 from tests.virtual_time import TimerLoop, virtual_time
 
-if TYPE_CHECKING:  # Their fixtures import them, because Windows cannot.
+if TYPE_CHECKING:  # Their fixtures import them, because Pyodide lacks their dependencies.
     from tools.harness.mosquitto import Mosquitto
     from tools.harness.postgresql import Postgresql
 
@@ -180,9 +180,9 @@ def pytest_report_header(config: pytest.Config) -> str | None:
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
     """Save the time to import modules whose tests would all be deselected."""
-    if tiers.wants_quick_tier(config) and not tiers.has_quick_tests(collection_path):
-        return True
-    return None
+    if tiers.has_quick_tests(collection_path) or tiers.last_failed(config):
+        return None  # False would override --ignore.
+    return tiers.wants_quick_tier(config) or None
 
 
 @pytest.hookimpl(wrapper=True)
@@ -202,7 +202,8 @@ def pytest_collection_modifyitems(
         if "[firefox" in item.name and not item.get_closest_marker("firefox_in_ci"):
             item.add_marker(pytest.mark.nightly)
     if tiers.wants_quick_tier(config):
-        config.hook.pytest_deselected(items=[item for item in items if not tiers.is_quick(item)])
-        items[:] = filter(tiers.is_quick, items)
+        wanted = {item.nodeid for item in items if tiers.is_quick(item)} | tiers.last_failed(config)
+        config.hook.pytest_deselected(items=[item for item in items if item.nodeid not in wanted])
+        items[:] = [item for item in items if item.nodeid in wanted]
     yield  # pytest deselects tests, and groups those of one browser
     items.sort(key=lambda item: "playwright" in getattr(item, "fixturenames", ()))

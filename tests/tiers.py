@@ -1,5 +1,6 @@
 """Which tests are in the quick tier, and when pytest runs only those. See CONTRIBUTING.md."""
 
+import re
 from functools import cache
 from pathlib import Path
 
@@ -35,6 +36,8 @@ SLOW = (
 )
 """Exceptions: most of their tests start servers, programs or whole pages, or make releases."""
 
+_EXCLUSION = re.compile(r"not (\S+|\(.*\))( and not \S+)*")
+
 
 @cache
 def has_quick_tests(path: Path) -> bool:
@@ -57,12 +60,13 @@ def wants_quick_tier(config: pytest.Config) -> bool:
     paths = [(config.invocation_params.dir / name).resolve() for name in config.args]
     return (
         all(map(TESTS.resolve().is_relative_to, paths))
-        and all(text.startswith("not ") for text in (keywords, markers) if text)
+        and all(_EXCLUSION.fullmatch(text) for text in (keywords, markers) if text)
         and not any(tier in markers for tier in ("slow", "nightly"))
-        and not _repeats_failures(config)
     )
 
 
-def _repeats_failures(config: pytest.Config) -> bool:
-    """`--last-failed` names the tests that have failed, if there are any."""
-    return bool(config.getoption("lf", default=False) and config.cache.get("cache/lastfailed", {}))
+def last_failed(config: pytest.Config) -> set[str]:
+    """Return the ids of the tests that `--last-failed` asks for, which may be in any tier."""
+    if config.getoption("lf", default=False):
+        return set(config.cache.get("cache/lastfailed", {}))
+    return set()

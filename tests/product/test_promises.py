@@ -36,7 +36,7 @@ def test_plans_that_once_broke_a_promise_no_longer_do() -> None:
 
 
 def test_random_plans_break_no_promise() -> None:
-    """A sample. `make nightly` runs 1,000 new plans."""
+    """A sample. `make nightly` runs 200 new plans."""
     simulate(*os.environ.get("PRODUCT_OPTIONS", "--seeds 15").split())
 
 

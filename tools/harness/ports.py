@@ -1,11 +1,12 @@
 """Ports for programs that must know each other's addresses before they start."""
 
-import fcntl
 import os
 import socket
 import tempfile
 from pathlib import Path
 from random import SystemRandom
+
+from filelock import FileLock
 
 _PORTS = range(15_000, 32_000)
 """Outside the ephemeral range, so the system never assigns them."""
@@ -17,10 +18,10 @@ def free_ports(count: int, host: str = "127.0.0.1") -> list[int]:
     A port looks free before its program has started, and while that restarts. So all processes of
     this user take their ports in turn from one counter.
     """
-    counter = Path(tempfile.gettempdir(), f"wraft-ports-{os.getuid()}")
+    user = os.getuid() if os.name == "posix" else ""  # On Windows, the folder is private.
+    counter = Path(tempfile.gettempdir(), f"wraft-ports-{user}")
     counter.touch(0o600)
-    with counter.open("r+") as file:
-        fcntl.flock(file, fcntl.LOCK_EX)
+    with FileLock(f"{counter}.lock"), counter.open("r+") as file:
         first = int(file.read() or SystemRandom().choice(_PORTS))
         for _ in range(len(_PORTS) // count):
             if first + count > _PORTS.stop:

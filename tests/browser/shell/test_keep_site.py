@@ -16,8 +16,6 @@ from tests.browser.shell.conftest import until, wait_for
 from tests.browser.site import Site, serve
 from wraft.web._tools.builder.serve import _TYPES
 
-pytestmark = pytest.mark.nightly
-
 UPDATE = "dispatchEvent(new Event('online'))"
 HOLDS_ITS_VERSION = """async () => {
     const name = `${location.origin}/${document.documentElement.dataset.version}`;
@@ -76,6 +74,7 @@ def test_a_second_visit_needs_no_network(
     expect(second.get_by_role("link", name="counter")).to_be_visible()
 
 
+@pytest.mark.nightly
 def test_a_site_that_does_not_fit_takes_no_space(
     browser_with_workers: BrowserContext, site: Site
 ) -> None:
@@ -87,6 +86,7 @@ def test_a_site_that_does_not_fit_takes_no_space(
     assert page.evaluate("caches.keys()") == []
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("pattern", ["packages/*/library.bin", "counter/index.html"])
 def test_a_file_that_was_cut_off_is_not_kept(
     browser_with_workers: BrowserContext, served: Site, pattern: str
@@ -101,6 +101,7 @@ def test_a_file_that_was_cut_off_is_not_kept(
         assert page.evaluate("path => caches.match(path).then(Boolean)", path) is False
 
 
+@pytest.mark.nightly
 @pytest.mark.both
 def test_a_wrong_content_type_does_not_outlast_the_fault_of_the_host(
     browser_with_workers: BrowserContext, site: Site, monkeypatch: pytest.MonkeyPatch
@@ -135,6 +136,7 @@ def like_a_cdn(html: str) -> str:
     return re.sub(r'="([\w-]+)"', r"=\1", html).replace("\n", "")
 
 
+@pytest.mark.nightly
 @pytest.mark.both
 def test_updates_and_offline_use_survive_a_host_that_alters_pages_and_images(
     browser_with_workers: BrowserContext, served: Site, tmp_path: Path
@@ -157,6 +159,7 @@ def test_updates_and_offline_use_survive_a_host_that_alters_pages_and_images(
     expect(page.get_by_test_id("total")).to_have_text("1")
 
 
+@pytest.mark.nightly
 @pytest.mark.both
 def test_a_host_that_alters_scripts_is_reported_and_blocks_no_update(
     browser_with_workers: BrowserContext, served: Site, tmp_path: Path
@@ -177,6 +180,7 @@ def test_a_host_that_alters_scripts_is_reported_and_blocks_no_update(
         expect(page.get_by_test_id("update")).to_be_hidden()
 
 
+@pytest.mark.nightly
 def test_a_new_version_is_used_when_it_is_complete_and_the_user_wants_it(
     browser_with_workers: BrowserContext, served: Site, tmp_path: Path
 ) -> None:
@@ -229,6 +233,7 @@ def test_a_new_version_is_used_when_it_is_complete_and_the_user_wants_it(
     assert errors == []
 
 
+@pytest.mark.nightly
 @pytest.mark.both
 def test_a_version_opens_offline_even_if_a_page_was_opened_during_its_download(
     browser_with_workers: BrowserContext, served: Site, tmp_path: Path
@@ -256,6 +261,7 @@ def test_a_version_opens_offline_even_if_a_page_was_opened_during_its_download(
     expect(page.get_by_test_id("total")).to_have_text("1")
 
 
+@pytest.mark.nightly
 @pytest.mark.both
 def test_incomplete_settings_do_not_replace_the_cached_ones(
     browser_with_workers: BrowserContext, site: Site
@@ -267,6 +273,7 @@ def test_incomplete_settings_do_not_replace_the_cached_ones(
     expect(page.get_by_test_id("total")).to_have_text("1")
 
 
+@pytest.mark.nightly
 def test_a_reload_brings_the_newest_version_on_a_slow_device(
     browser_with_workers: BrowserContext, served: Site, tmp_path: Path
 ) -> None:
@@ -282,6 +289,7 @@ def test_a_reload_brings_the_newest_version_on_a_slow_device(
         page.close()
 
 
+@pytest.mark.nightly
 @pytest.mark.both
 def test_trying_again_brings_the_newest_version_in_one_step(
     browser_with_workers: BrowserContext, served: Site, tmp_path: Path
@@ -303,6 +311,7 @@ def test_trying_again_brings_the_newest_version_in_one_step(
         page.close()
 
 
+@pytest.mark.nightly
 @pytest.mark.both
 def test_an_update_quotes_the_text_of_an_edit_that_it_has_ended(
     browser_with_workers: BrowserContext, site: Site
