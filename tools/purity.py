@@ -26,6 +26,7 @@ IMPURE = (
     "_admin",
     "_viewer",
     "unstable",
+    "_journal.drafts",
     "_journal.startup",
     "recovery",
     "_clients",
@@ -36,6 +37,7 @@ IMPURE = (
     "_releasing.release",
     "_determinism.__init__",
     "_determinism.constants",
+    "_determinism.muting",
     "_determinism.set_order",
     "_determinism.watch",
     "__init__",
@@ -45,7 +47,9 @@ IMPURE = (
 WITH_LOGGING = ("_driver.", "_observability.", "_state_machine.")
 """Pure modules that may log: they call user code, and report its errors."""
 
-WITH_IMPORTS = tuple(f"_state_machine.{name}" for name in ("code", "releases", "sources"))
+WITH_IMPORTS = tuple(
+    f"_state_machine.{name}" for name in ("code", "problems", "releases", "sources")
+)
 """Pure modules that may find and import code, which is the same in every run."""
 
 WITH_INTROSPECTION = (

@@ -150,6 +150,20 @@ class CountsSnapshots(Counter):
         self.value = int(data)
 
 
+class ReadsItsDocstring(Counter):
+    def help(self) -> str | None:
+        return self.__doc__
+
+
+LIMITS: dict[str, int] = {}
+globals()["LIMITS"]["most"] = 5
+
+
+class UsesALateConstant(Counter):
+    def limit(self) -> int:
+        return LIMITS["most"]
+
+
 BROKEN: dict[str, tuple[type[State], ...]] = {
     "apply_has_type_annotations": (LacksAnnotations,),
     "commands_can_be_encoded": (DecodesOtherType,),
@@ -162,6 +176,7 @@ BROKEN: dict[str, tuple[type[State], ...]] = {
     "the_commands_change_the_state": (DoesNothing,),
     "a_restored_state_is_like_the_original": (SavesPart,),
     "a_snapshot_does_not_change_the_state": (CountsSnapshots,),
+    "the_state_can_be_released": (ReadsItsDocstring, UsesALateConstant),
 }
 
 
@@ -217,8 +232,6 @@ async def test_missing_hooks_are_named() -> None:
         StateConformance().make()
     with pytest.raises(NotImplementedError, match="def commands"):
         StateConformance().commands()
-    with pytest.raises(AssertionError, match="define encode"):
-        StateConformance().encode(SharesItems())
     assert await failure(suite_of(Counter, []), "apply_is_deterministic") == (
         "commands() returned none"
     )

@@ -57,6 +57,11 @@ def test_django(tmp_path: Path) -> None:
     follow(begin + (DOCS / "how_to/django.md").read_text(), tmp_path)
 
 
+def test_write_a_state_and_promote_its_draft(tmp_path: Path) -> None:
+    text = "".join((DOCS / f"how_to/{name}.md").read_text() for name in ("write_a_state", "drafts"))
+    follow(text, tmp_path, {"740": str(free_tens())})
+
+
 def test_skip_an_entry(tmp_path: Path) -> None:
     follow((DOCS / "how_to/skip_an_entry.md").read_text(), tmp_path, {":740": f":{free_tens()}"})
 
@@ -67,6 +72,6 @@ def test_the_program_of_the_front_page(tmp_path: Path) -> None:
     assert outcomes == {"passed": 1}, output
 
 
-@pytest.mark.parametrize("name", ["write_a_state", "write_a_storage", "write_a_transport"])
+@pytest.mark.parametrize("name", ["wrap_a_library", "write_a_storage", "write_a_transport"])
 def test_a_guide_to_an_interface(name: str, tmp_path: Path) -> None:
     follow((DOCS / f"how_to/{name}.md").read_text(), tmp_path)

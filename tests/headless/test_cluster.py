@@ -232,3 +232,27 @@ async def test_a_change_outside_a_command_fails_the_test(tmp_path: Path) -> None
 
     with pytest.raises(NondeterminismError, match=r"Dice.throws was changed outside a command"):
         await change()
+
+
+async def test_a_killed_member_replays_its_log_and_a_stopped_one_does_not(tmp_path: Path) -> None:
+    async with LocalCluster(Counter, directory=tmp_path) as cluster:
+        await cluster.leader.propose(1)
+        await cluster.wait_until_equal()
+        await cluster.kill(0)
+        await cluster.stop(1)
+        for number in 0, 1:
+            await cluster.restart(number)
+        assert [bool(cluster[number].status().log.snapshot_index) for number in (0, 1)] == [
+            False,
+            True,
+        ]
+        assert await cluster[0].read(lambda state: state.value) == 1
+
+
+async def test_wait_for_leader_ignores_a_leader_that_is_cut_off(tmp_path: Path) -> None:
+    async with LocalCluster(Counter, directory=tmp_path) as cluster:
+        old = cluster.leader_number
+        cluster.partition([old], {0, 1, 2} - {old})
+        leader = await cluster.wait_for_leader()
+        assert leader is not cluster[old]
+        assert await leader.propose(1) == 1

@@ -102,7 +102,7 @@ class Model(BaseModel):
     [
         (defstruct("Item", [("price", "Money")]), "'Money'.* not under TYPE_CHECKING"),
         (make_dataclass("Item", [("price", "Money")]), "'Money'.* not under TYPE_CHECKING"),
-        (Model, "Model is a pydantic model"),
+        (Model, "uses the pydantic model Model"),
     ],
 )
 def test_an_unusable_type_is_explained_in_fields_and_parameters(kind: Any, message: str) -> None:

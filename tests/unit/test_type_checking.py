@@ -9,7 +9,7 @@ import re
 import subprocess
 import sys
 from pathlib import Path
-from typing import assert_type
+from typing import Any, assert_type
 
 import pytest
 from msgspec import Struct
@@ -79,6 +79,43 @@ async def with_commands(room: Room[Tickets], raft_cluster: MakeCluster) -> None:
     node.blocking().propose(foreign)  # type: ignore[arg-type]
     Replica(Tickets()).propose(foreign)  # type: ignore[arg-type]
     await room.propose(foreign)  # type: ignore[arg-type]
+
+
+class Notes(Struct):
+    @command
+    def add(self, text: str, times: int = 1) -> int:
+        return times
+
+    @command(optimistic=False)
+    def clear(self) -> None:
+        self.add("")
+
+    @command
+    def put(self, value: Any, tags: dict[str, Any]) -> str:
+        return ""
+
+    @command
+    def sign(self, context: Context, tags: dict[str, Any]) -> bool:
+        assert_type(self.add(context, "a"), int)
+        context.call_later(1, Notes.add, "a")
+        context.call_later(1, Notes.add, 1)  # type: ignore[arg-type]
+        return True
+
+
+async def without_a_context(node: Node[Notes], room: Room[Notes]) -> None:
+    assert_type(Node(Notes()), Node[Notes])
+    assert_type(await node.propose(Notes.add("a", times=2)), int)
+    assert_type(await node.propose(Notes.clear()), None)
+    assert_type(await node.propose(Notes.put(value=1, tags={})), str)
+    assert_type(await node.propose(Notes.sign({})), bool)
+    assert_type(await room.do.add("a"), int)
+
+    Notes.add(1)  # type: ignore[arg-type]
+    Notes.add()  # type: ignore[call-arg]
+    Notes.clear(1)  # type: ignore[call-arg]
+    Notes.put(1, 2)  # type: ignore[arg-type]
+    Notes.sign(1)  # type: ignore[arg-type]
+    room.do.add(1)  # type: ignore[call-overload]
 
 
 class Put(Struct):

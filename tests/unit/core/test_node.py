@@ -66,7 +66,7 @@ async def no_task_is_left() -> AsyncIterator[None]:
     "arguments,error",
     [
         ({"node_id": ""}, "node_id is '', but must be a string"),
-        ({"storage": None}, "storage is None, but must be an object with load, append"),
+        ({"storage": None}, "a node with a transport also needs a storage"),
         ({"transport": MemoryNetwork}, "but must be an object with start, send, stop"),
         ({"config": {}}, "config is {}, but must be a Config"),
         ({"bootstrap": "yes"}, "bootstrap is 'yes', but must be True or False"),

@@ -304,7 +304,7 @@ CLEAN = """for one in data["list_0"].values():
         "None",
         "[1]",
         "2**70",
-        "__import__('fractions').Fraction(1)",
+        "complex(1)",
         "object()",
         "{}.keys()",
         "(a := [], a.append(a))[0]",
@@ -336,7 +336,7 @@ async def test_a_correcting_release_heals_a_wrong_value(
 
 
 async def test_a_value_that_no_release_can_convert_names_the_way_out(tmp_path: Path) -> None:
-    lookup = "__import__('sys')._getframe(1).f_locals['self']"
+    lookup = "eval('__imp' + 'ort__')('sys')._getframe(1).f_locals['self']"
     deleting = Code(case=f"strip() if text else delattr({lookup}.list_0[1], 'year') or ''  # ")
     devices = Devices()
     with builds_in(tmp_path) as builds:

@@ -19,7 +19,7 @@ from wraft.core import Node, Refused, Viewer, prepare_bootstrap
 from wraft.core._state_machine.releases import releases_of
 from wraft.core._state_machine.timeline import Contents, Timeline
 from wraft.core._types import CLOSED
-from wraft.core.errors import MissingRelease
+from wraft.core.errors import MissingRelease, WrongApp
 from wraft.core.memory import MemoryStorage
 from wraft.core.recovery import force_new_cluster
 
@@ -176,12 +176,15 @@ async def test_a_merge_continues_either_release_2(builds: Builds, second: Code) 
         assert data_of(ann.state)[0][:-1] == data[0]
 
 
-async def test_a_cluster_that_began_without_a_release_never_gets_one(builds: Builds) -> None:
+async def test_a_bot_that_expects_real_data_does_not_join_a_page_under_development(
+    builds: Builds,
+) -> None:
     devices, draft, two = Devices(), builds.build(ONE), builds.build(ONE, Code(fields=1))
     releases_of(draft).make_draft()
     async with devices.open("ann", draft) as ann, devices.open("bot", two) as bot:
-        await enter_three(bot)
-        await eventually(lambda: data_of(ann.state) == THREE)
+        await eventually(lambda: bot.status().stopped_by(WrongApp))
+        await enter_three(ann)
+        assert ann.status().state.is_draft
 
 
 async def test_a_later_release_repairs_a_migration_that_has_failed(builds: Builds) -> None:

@@ -2,7 +2,7 @@
 
 from msgspec import Struct
 
-from wraft.core import NEW_ID, Context, Refused, command
+from wraft.core import NEW_ID, Refused, command
 
 MAX_ID_LENGTH = 32
 MAX_NAME_LENGTH = 50
@@ -37,12 +37,12 @@ class TodoState(Struct):
     name: str = ""
 
     @command
-    def add(self, context: Context, title: str, id: str = NEW_ID) -> None:
+    def add(self, title: str, id: str = NEW_ID) -> None:
         """Append an item, unless the list has its id."""
         self.todos.setdefault(_checked_id(id), Todo(_checked(title)))
 
     @command
-    def retitle(self, context: Context, id: str, title: str, old: str | None = None) -> None:
+    def retitle(self, id: str, title: str, old: str | None = None) -> None:
         """Change a title, unless it is no longer `old`. None: whatever it is."""
         title = _checked(title)
         todo = self.todos.get(id)
@@ -53,31 +53,31 @@ class TodoState(Struct):
         self.todos[id] = Todo(title, todo.completed)
 
     @command
-    def set_completed(self, context: Context, id: str, completed: bool) -> None:
+    def set_completed(self, id: str, completed: bool) -> None:
         """Mark an item as completed or active."""
         if id in self.todos:
             self.todos[id] = Todo(self.todos[id].title, completed)
 
     @command
-    def mark_all(self, context: Context, seen: dict[str, Todo], completed: bool) -> None:
+    def mark_all(self, seen: dict[str, Todo], completed: bool) -> None:
         """Mark these items as completed or active, except those that have changed since."""
         for id, todo in seen.items():
             if self.todos.get(id) == todo:
                 self.todos[id] = Todo(todo.title, completed)
 
     @command
-    def remove(self, context: Context, id: str, old: str | None = None) -> None:
+    def remove(self, id: str, old: str | None = None) -> None:
         """Remove an item, unless its title is no longer `old`. None: whatever it is."""
         if id in self.todos and old in {None, self.todos[id].title}:
             del self.todos[id]
 
     @command
-    def remove_all(self, context: Context, seen: dict[str, Todo]) -> None:
+    def remove_all(self, seen: dict[str, Todo]) -> None:
         """Remove these items, except those that have changed since."""
         self.todos = {id: todo for id, todo in self.todos.items() if seen.get(id) != todo}
 
     @command
-    def move(self, context: Context, id: str, before: str | None) -> None:
+    def move(self, id: str, before: str | None) -> None:
         """Put an item before another one, or at the end if there is no such item."""
         if id in self.todos and id != before:
             order = [other for other in self.todos if other != id]
@@ -85,7 +85,7 @@ class TodoState(Struct):
             self.todos = {other: self.todos[other] for other in order}
 
     @command
-    def restore(self, context: Context, todos: dict[str, Todo], before: dict[str, str]) -> None:
+    def restore(self, todos: dict[str, Todo], before: dict[str, str]) -> None:
         """Add removed items again, each before the item that `before` names, or else at the end."""
         groups: dict[str | None, dict[str, Todo]] = {}
         for id, todo in todos.items():
@@ -103,7 +103,7 @@ class TodoState(Struct):
         self.todos.update(last)
 
     @command
-    def rename(self, context: Context, name: str) -> None:
+    def rename(self, name: str) -> None:
         """Name the list; "" removes its name."""
         if len(trim(name)) > MAX_NAME_LENGTH:
             raise Refused(f"A name has at most {MAX_NAME_LENGTH} characters.")

@@ -5,8 +5,7 @@ from typing import Any
 
 import pytest
 
-from wraft.core import Context
-from wraft.core._state_machine.introspection import types_of_apply
+from wraft.core import Context, Node
 from wraft.core.errors import InvalidState
 
 
@@ -76,4 +75,4 @@ class UnknownType:
 )
 def test_a_state_without_annotations_is_refused(state: Any, error: str) -> None:
     with pytest.raises(InvalidState, match=error):
-        types_of_apply(state)
+        Node(state)

@@ -2,10 +2,13 @@
 
 from importlib import import_module
 from pathlib import Path
+from typing import Any
 
 import pytest
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.releases import builds_in
+from wraft.core import Node
 from wraft.core._state_machine.code import Code, extract
 from wraft.core._state_machine.releases import releases_of
 from wraft.core._state_machine.sources import Sources
@@ -248,8 +251,12 @@ def test_an_edited_copy_is_not_run(tmp_path: Path) -> None:
 
 
 def test_a_state_without_source_runs_unchecked(caplog: pytest.LogCaptureFixture) -> None:
-    kind = type("Typed", (), {})
+    kind: Any = type("Typed", (KeyValue,), {})
     assert (releases_of(kind).own, releases_of(kind).usable) == (None, ())
+    Node(kind())
+    assert not caplog.text, "a draft detects no edits anyway"
+    for _ in range(2):
+        Node(kind(), draft=False)
     assert caplog.text.count("edits to it are not detected") == 1
 
 

@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 from msgspec import DecodeError, Struct, ValidationError
 
+from wraft.core import Node
 from wraft.core._state_machine.introspection import serializer_of
 from wraft.core._wire.decoding import MAX_NESTING
 from wraft.core.errors import InvalidState
@@ -71,21 +72,21 @@ class Plain:
 @pytest.mark.parametrize(
     "state,error",
     [
-        (Plain(), "Plain cannot be saved: make it a msgspec.Struct or a dataclass, or define"),
-        (Frozen(), r"Frozen cannot be saved by its fields .*: define snapshot"),
-        (NotEncodable(), r"NotEncodable cannot be saved by its fields .*: define snapshot"),
+        (Plain(), "Plain cannot be saved: make it a msgspec.Struct"),
+        (Frozen(), "Frozen is frozen, .*: remove frozen=True"),
+        (NotEncodable(), "NotEncodable.value cannot be saved"),
     ],
 )
-def test_a_state_that_cannot_be_saved_is_refused(state: object, error: str) -> None:
+def test_a_state_that_cannot_be_saved_is_refused(state: Any, error: str) -> None:
     with pytest.raises(InvalidState, match=error):
-        serializer_of(state)
+        Node(state)
 
 
 def test_attributes_beside_the_fields_are_refused() -> None:
     state = AsDataclass(3)
     state.index = {}  # type: ignore[attr-defined]
     with pytest.raises(InvalidState, match="contains its fields, and not index"):
-        serializer_of(state)
+        Node(state)
 
 
 class Chain(Struct):

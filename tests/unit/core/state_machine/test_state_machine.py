@@ -237,7 +237,7 @@ class Ambiguous(Struct):
 
 
 def test_the_types_of_apply_must_be_decodable() -> None:
-    with pytest.raises(InvalidState, match="cannot decode the types of Ambiguous"):
+    with pytest.raises(InvalidState, match=r"Ambiguous\.apply has a type that cannot be stored"):
         StateMachine(Ambiguous())
 
 

@@ -157,7 +157,9 @@ def test_datagrams_are_no_message_of_the_algorithm() -> None:
 
 
 HEADER = Header("c1", 1, "b", 2, False, 1, "S")
-BYTES = b"\x02\x0f" + msgspec.msgpack.encode(["c1", 1, "b", 2, False, 1, "S", None, False, False])
+BYTES = b"\x02\x10" + msgspec.msgpack.encode(
+    ["c1", 1, "b", 2, False, 1, "S", None, False, False, False]
+)
 
 
 def test_the_header_stands_before_the_message() -> None:
@@ -168,7 +170,9 @@ def test_the_header_stands_before_the_message() -> None:
 
 
 def test_fields_of_a_later_version_are_ignored() -> None:
-    data = msgspec.msgpack.encode(["c1", 0, "", 0, True, 2, "", None, False, False, 0, "new"])
+    data = msgspec.msgpack.encode(
+        ["c1", 0, "", 0, True, 2, "", None, False, False, False, 0, "new"]
+    )
     assert decode_header(b"\x02" + bytes([len(data)]) + data) == Header("c1")
 
 

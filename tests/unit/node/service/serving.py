@@ -18,7 +18,7 @@ NOTHING = m.digest_of(m.encode(None))
 
 
 def serve(node: Any) -> ClientServer:
-    owner: Any = type("Owner", (), {"node": node})
+    owner: Any = type("Owner", (), {"node": node, "is_embedded": False})
     server = owner.client_server = ClientServer(
         lambda data, caller: r.handle_request(owner, data, caller)
     )

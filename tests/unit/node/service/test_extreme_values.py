@@ -154,6 +154,7 @@ class Cluster:
                 node=node,
                 command_type=types_of_apply(node.state)[0],
                 state_reference="",
+                is_embedded=False,
                 keeper_transport=None,
             )
             server = owner.client_server = ClientServer(partial(requests.handle_request, owner))

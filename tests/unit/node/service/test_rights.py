@@ -79,7 +79,9 @@ class Attacker:
         hello: m.Hello | None = None,
     ) -> None:
         command_type = types_of_apply(node.state)[0]
-        owner: Any = SimpleNamespace(node=node, transport=None, command_type=command_type)
+        owner: Any = SimpleNamespace(
+            node=node, is_embedded=False, transport=None, command_type=command_type
+        )
         server = owner.client_server = ClientServer(partial(r.handle_request, owner))
         server.start(node, ())
         self.received: asyncio.Queue[Any] = asyncio.Queue()

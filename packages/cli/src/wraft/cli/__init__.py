@@ -58,6 +58,7 @@ GROUPS: Final = {
         "state": Lazy("node._cli.state:state", "print the replicated state as JSON"),
     },
     "cluster": {
+        "dev": Lazy("node._cli.dev:dev", "try a State on three local members while you edit it"),
         "new": Lazy("node._cli.credentials:new", "generate a key for a new cluster"),
         "run": Lazy("node._cli.run:run", "run a member until SIGTERM or Ctrl-C"),
         "init": Lazy("node._cli.admin:init", "initialize a cluster of running members"),
@@ -88,7 +89,7 @@ GROUPS: Final = {
 
 COMMANDS: Final = {name: command for group in GROUPS.values() for name, command in group.items()}
 
-_NOT_ON_WINDOWS: Final = frozenset({"run", "lock", "doctor", "restore", "introducer"})
+_NOT_ON_WINDOWS: Final = frozenset({"dev", "run", "lock", "doctor", "restore", "introducer"})
 """These need signals, Unix sockets or Unix users."""
 
 

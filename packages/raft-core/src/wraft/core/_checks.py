@@ -1,11 +1,33 @@
 """Argument validation for the public API, so that a bad value fails where it is passed."""
 
-from collections.abc import Collection
-from typing import Any
+from collections.abc import Collection, Iterator
+from contextlib import contextmanager
+from typing import Any, Final
 
 from wraft.core._redaction import hide_tokens
 from wraft.core._types import MAX_COUNT, MAX_NAME, MAX_REQUESTER
 from wraft.core.errors import InvalidConfig
+
+_importing: Final[list[str]] = []
+
+
+@contextmanager
+def importing_state(name: str) -> Iterator[None]:
+    """Keep members and clients from starting in any thread, while a tool imports a State."""
+    _importing.append(name)
+    try:
+        yield
+    finally:
+        _importing.pop()
+
+
+def check_not_importing(what: str) -> None:
+    """:raises InvalidConfig: see ``importing_state``"""
+    if _importing:
+        raise InvalidConfig(
+            f"importing {_importing[-1]} would start a {what}, which could change real data. Put "
+            'the code that starts it under `if __name__ == "__main__":`'
+        )
 
 
 def check_number(name: str, value: Any, *, whole: bool = False, may_be_zero: bool = False) -> None:

@@ -106,6 +106,10 @@ class Release(Struct, frozen=True, array_like=True, gc=False):
     hash: Name
 
 
+DRAFT: Final = Release(0, "draft")
+"""Stands for the release in a draft, whose log is applied by whatever code its members have."""
+
+
 # --- names --------------------------------------------------------------------------------------
 
 _NAMED: Final = re.compile(r"(.+)-[0-9a-f]{8}")

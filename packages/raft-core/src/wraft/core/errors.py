@@ -3,7 +3,7 @@
 RaftError
 |-- InvalidConfig              an argument or setting has a wrong type or value
 |-- InvalidState               the State cannot be used, for example without annotations
-|-- NondeterminismError        a test or `wraft web dev` found that replicas would differ
+|-- NondeterminismError        a test or a draft found that replicas would differ
 |-- TooLarge                   a command or a message is larger than allowed
 |-- Unavailable                the cluster did not confirm the call; try again later
 |   |-- Overloaded             too many requests are pending; nothing was done
@@ -18,7 +18,7 @@ RaftError
 |-- Stopped                    the member is not running
 |   |-- Removed                it was removed from the cluster
 |   |-- Diverged               a keeper was rolled back, and others wrote a second history
-|   |-- WrongApp               the cluster or the journal belongs to another app
+|   |-- WrongApp               the cluster or the journal belongs to another app, or is a draft
 |   `-- Superseded             another copy of its journal has been used
 |-- MalformedMessage           a peer's message cannot be decoded, and was dropped
 |-- StorageError               the journal cannot be used or written; the member stops
@@ -47,13 +47,13 @@ class InvalidConfig(RaftError, ValueError):
 
 
 class InvalidState(RaftError, TypeError):
-    """The State cannot be used. The message says what to change."""
+    """The State cannot be used. The message lists each problem, with its line and a remedy."""
 
 
 class NondeterminismError(RaftError, AssertionError):
     """The replicas of a State would differ. The message names the line or field, and the fix.
 
-    Raised only by ``StateChecks``, in tests and in ``wraft web dev``.
+    Only ``StateChecks`` reports it: the test tools raise it, and a draft logs it.
     """
 
 
@@ -164,6 +164,7 @@ class WrongApp(Stopped):
     """The cluster or the journal belongs to another app. The message names both. Nothing changed.
 
     An app is named after its State class, unless that defines ``app_name: ClassVar[str]``.
+    This is also raised if a member that expects real data finds a draft, or vice versa.
     """
 
 

@@ -15,7 +15,7 @@ from wraft.core._consensus.extensions.releases import outdated_members
 from wraft.core._consensus.raft import Raft
 from wraft.core._driver.driver import Driver
 from wraft.core._driver.peer_headers import OtherCluster
-from wraft.core._types import Index, NodeId, Role, Term, name_of
+from wraft.core._types import DRAFT, Index, NodeId, Role, Term, name_of
 
 
 class RoleChanged(Struct, frozen=True):
@@ -251,7 +251,7 @@ class Changes:
         return [
             *(
                 [ReleaseActivated(release.number)]
-                if release and earlier not in (None, release)
+                if release and release != DRAFT and earlier not in (None, release)
                 else []
             ),
             *(

@@ -19,6 +19,7 @@ from wraft.core._checks import requester
 from wraft.core._consensus.configuration import Configuration, encode_configuration
 from wraft.core._consensus.log import Restored
 from wraft.core._driver.state_copies import Backup
+from wraft.core._journal.drafts import promote_snapshot
 from wraft.core._journal.records import restore
 from wraft.core._journal.startup import (
     append_and_wait,
@@ -43,7 +44,7 @@ from wraft.core._types import (
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core._wire.records import Incarnation, Step, encode_record
 from wraft.core.errors import OperationRefused, UnsupportedVersion
-from wraft.core.interfaces import Storage
+from wraft.core.interfaces import State, Storage
 
 _log = logging.getLogger("wraft.core")
 
@@ -64,6 +65,7 @@ class NewCluster(Struct, frozen=True):
     """How many entries are now committed that may not have been before."""
     awaits_voters: bool = False
     """Whether commands wait until other members vote."""
+    is_draft: bool = False
 
 
 class Survivor(Struct, frozen=True):
@@ -255,7 +257,15 @@ def _plan(
     entry = Entry(last + 1, term, CONFIGURATION, encode_configuration(configuration))
     record = _record(restored, term, (*_log_with_skips(restored, skip), entry))
     unknown = last - restored.commit_index
-    return record, NewCluster(node_id, generation, gone, last, unknown, configuration.awaits_voters)
+    return record, NewCluster(
+        node_id,
+        generation,
+        gone,
+        last,
+        unknown,
+        configuration.awaits_voters,
+        configuration.is_draft,
+    )
 
 
 def _log_with_skips(restored: Restored, skip: Collection[Index]) -> list[Entry]:
@@ -352,6 +362,7 @@ async def restore_backup(
     open_storage: Callable[[], Storage],
     node_id: NodeId,
     *,
+    promote: State | None = None,
     await_voters: bool = False,
     by: str = "",
 ) -> NewCluster:
@@ -364,7 +375,11 @@ async def restore_backup(
     :param backup: the result of ``Admin.backup``
     :param open_storage: returns the member's empty storage, not yet loaded, and is called several
         times. After an error or a crash, discard the storage
-    :raises OperationRefused: the storage is not empty; nothing was changed
+    :param promote: a new State. The backup must be a draft's, and the new cluster is real, with
+        this State's code as its release. It keeps the data and the timers, but not the tokens
+    :raises OperationRefused: the storage is not empty, or there is no draft to promote; nothing was
+        changed
+    :raises InvalidState, WrongApp: ``promote`` cannot take over the data; nothing was changed
     :raises UnsupportedVersion: this version cannot read the backup; nothing was changed
     :raises StorageError: the journal cannot be written
     """
@@ -374,7 +389,9 @@ async def restore_backup(
         raise UnsupportedVersion(f"this version cannot read the backup: {error}") from error
     if (await _read(open_storage(), node_id)).sequence:
         raise OperationRefused("the storage has a member: restore into an empty one")
-    old = saved.configuration
+    old, data = saved.configuration, saved.data
+    if promote is not None:
+        old, data = promote_snapshot(old, data, promote)
     first = Configuration(
         (node_id,),
         # Clients compare only the first part, so they keep working with the restored cluster.
@@ -386,7 +403,7 @@ async def restore_backup(
         metadata=old.metadata,
         release=old.release,
     )
-    await begin_with_snapshot(open_storage(), node_id, first, saved.data)
+    await begin_with_snapshot(open_storage(), node_id, first, data)
     return await force_new_cluster(
         open_storage(), node_id, others_are_lost=True, await_voters=await_voters, by=by
     )

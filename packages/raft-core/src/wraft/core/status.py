@@ -142,6 +142,8 @@ class StateStatus(Struct, frozen=True, kw_only=True):
 
     release: int = 0
     """The number of the release that the cluster uses, or 0 if its code is not checked."""
+    is_draft: bool = False
+    """Whether the cluster is a draft, whose code can be edited without releases."""
     releases: dict[NodeId, int] = {}
     """The number of each member's own release, or 0 if unknown."""
     blocking_members: tuple[NodeId, ...] = ()
@@ -306,6 +308,7 @@ def status_of(raft: Raft, error: str | None) -> Status:
         ),
         state=StateStatus(
             release=configuration.release.number if configuration.release else 0,
+            is_draft=configuration.is_draft,
             releases=members_releases(raft),
             blocking_members=blocking_members(raft),
             outdated_members=tuple(sorted(outdated_members(raft))),

@@ -8,8 +8,10 @@ from wraft.core._checks import (
     check_methods,
     check_no_token,
     check_node_id,
+    check_not_importing,
     check_number,
     check_type,
+    importing_state,
     printable,
 )
 from wraft.core._clients import ClientPort, Latch, NodeThread, active_gevent, call_cancellable
@@ -87,7 +89,6 @@ if TYPE_CHECKING:
     from wraft.core._releasing.folder import discard_releases, discarded_in, write_files
     from wraft.core._releasing.release import (
         Mode,
-        check_releasable,
         release_state,
         restore_releases,
     )
@@ -114,6 +115,7 @@ if TYPE_CHECKING:
     from wraft.core._state_machine.sharing import Sharing
     from wraft.core._state_machine.timeline import Contents, Timeline, Timer
     from wraft.core._state_machine.unstorable import export_json
+    from wraft.core._state_machine.validation import check_state
     from wraft.core._state_machine.values import ValueChanged
     from wraft.core._wire.codec import (
         decode_any_message,
@@ -139,7 +141,7 @@ else:
         "_observability.fault_tolerance": ["Level", "describe_fault_tolerance"],
         "_releasing": ["ReleaseError"],
         "_releasing.folder": ["discard_releases", "discarded_in", "write_files"],
-        "_releasing.release": ["Mode", "check_releasable", "release_state", "restore_releases"],
+        "_releasing.release": ["Mode", "release_state", "restore_releases"],
         "_state_machine.code": ["module_of"],
         "_state_machine.codec": ["Codec"],
         "_state_machine.conversion": ["Converter"],
@@ -163,6 +165,7 @@ else:
         ],
         "_state_machine.timeline": ["Contents", "Timeline", "Timer"],
         "_state_machine.unstorable": ["export_json"],
+        "_state_machine.validation": ["check_state"],
         "_state_machine.values": ["ValueChanged"],
         "_wire.codec": [
             "decode_any_message",

@@ -93,10 +93,11 @@ def _read(directory: Path) -> tuple[int, int]:
 
 
 @contextmanager
-def watch_applying(directory: Path) -> Iterator[memoryview | None]:
+def watch_applying(directory: Path, *, logs: bool = True) -> Iterator[memoryview | None]:
     """Yield the `applying` argument for a `Node`, and log each entry that the node gets stuck on.
 
     :param directory: a data directory that this process has locked
+    :param logs: False if commands may wait in a debugger
     """
     if index := _read(directory)[0]:
         _report(index, directory, "the previous process exited while applying entry %d: retrying")
@@ -110,6 +111,7 @@ def watch_applying(directory: Path) -> Iterator[memoryview | None]:
             applying = None
         else:
             applying = stack.enter_context(memoryview(memory).cast("Q"))
+        if applying is not None and logs:
             stop = threading.Event()
             arguments = (applying, directory, stop)
             thread = threading.Thread(target=_watch, args=arguments, name=APPLYING, daemon=True)

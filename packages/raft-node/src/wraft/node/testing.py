@@ -33,6 +33,7 @@ from wraft.core import (
     Role,
     StateChecks,
     Status,
+    Stopped,
     Transport,
 )
 from wraft.core.errors import NondeterminismError
@@ -262,12 +263,14 @@ class LocalCluster(Generic[S_co]):
     async def kill(self, number: int) -> None:
         """Stop a member abruptly. Its peers see only that the connections have closed.
 
-        Everything that it wrote to its storage is kept.
+        Everything that it wrote to its storage is kept. It takes no snapshot, so `restart` replays
+        its log, as after a crash.
 
         :raises LookupError: the member is not running
         """
         member = self._member(number)
         self._partitions.kill(self._ids[number])
+        member.member.node.halt(Stopped("this member was killed"))
         del self._members[number]
         await member.stop()
 
@@ -389,7 +392,10 @@ class LocalCluster(Generic[S_co]):
             await asyncio.sleep(_POLL_INTERVAL)
 
     async def wait_for_leader(self) -> Node[S_co]:
-        """Wait until a majority of the voters follows a leader, and return the leader's node."""
+        """Wait until a majority of the voters follows a leader, and return the leader's node.
+
+        A leader that `partition` has cut off from the majority does not count.
+        """
         await self.wait_for(self._has_followed_leader, "a leader")
         return self.leader
 
@@ -415,6 +421,7 @@ class LocalCluster(Generic[S_co]):
             if status.leader == leader.node_id
             and status.term == leader.term
             and status.node_id in leader.voters
+            and self._partitions.allow(leader.node_id, status.node_id)
         ]
         return leader.commit_index > 0 and 2 * len(followers) > len(leader.voters)
 

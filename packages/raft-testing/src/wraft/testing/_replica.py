@@ -1,8 +1,10 @@
 """A single replica of a State, without a cluster, an event loop or a real clock."""
 
+from functools import partial
 from typing import Any, Generic, TypeVar, cast, overload
 
 from wraft.core import Call, StateChecks
+from wraft.core._determinism.muting import muted
 from wraft.core._driver.countdowns import Countdowns
 from wraft.core._driver.proposals import require_proposable
 from wraft.core._state_machine.commands import QueryOf
@@ -15,8 +17,9 @@ from wraft.core._state_machine.sessions import (
 )
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.timeline import MAX_TIMERS, TIMER_INTERVAL
+from wraft.core._state_machine.validation import check_state
 from wraft.core._state_machine.values import ValueChanged
-from wraft.core.errors import CommandFailed, NondeterminismError, QueryFailed
+from wraft.core.errors import CommandFailed, InvalidState, NondeterminismError, QueryFailed
 from wraft.core.interfaces import HasApplyState
 
 S_co = TypeVar("S_co", covariant=True)
@@ -38,7 +41,7 @@ class Replica(Generic[S_co]):
     :param seed: seeds ``Context.random``
     :param check_seconds: the CPU time to spend on determinism checks before checking only some
         commands (``wraft.core.StateChecks``), or None to disable the checks
-    :raises InvalidState: a member could not use this state
+    :raises InvalidState: a real member could not use this class. The message lists all problems
     """
 
     def __init__(
@@ -52,13 +55,18 @@ class Replica(Generic[S_co]):
         self.state = state
         """Read it freely, but change it only through commands."""
         untyped: Any = state
+        try:
+            check_state(untyped, may_have_data=True)
+        except InvalidState as error:
+            raise error.with_traceback(None) from None  # The message names the author's lines.
         self._nondeterminism: list[NondeterminismError] = []
         self._checks = None
         if check_seconds is not None:
             self._checks = StateChecks(self._nondeterminism.append, seconds=check_seconds)
         self._errors: list[Exception] = []
         hooks = Hooks(on_failed=self._errors.append)
-        new_machine = StateMachine if self._checks is None else self._checks.machine
+        unchecked = partial(StateMachine, wrap_repeats=muted)
+        new_machine = unchecked if self._checks is None else self._checks.machine
         self.machine: StateMachine = new_machine(untyped, hooks=hooks, is_shared=True)
         """The state machine that wraps the state, as in a member."""
         self.machine.timeline.cluster = str(seed)

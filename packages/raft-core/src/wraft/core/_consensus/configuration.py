@@ -14,7 +14,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from wraft.core._config import DEFAULT_QUOTA
-from wraft.core._types import CLOSED, Count, Name, NodeId, Release, Requester, is_keeper
+from wraft.core._types import CLOSED, DRAFT, Count, Name, NodeId, Release, Requester, is_keeper
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core.errors import InvariantBroken
 
@@ -49,7 +49,8 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     - ``app``: the name of the State of the member that bootstrapped the cluster.
     - ``metadata``: sorted pairs of name and value (``Admin.set_metadata``).
     - ``by``, ``via``: who requested this entry, and through which member; "" if it was automatic.
-    - ``release``: the release that applies subsequent commands (``extensions.releases``).
+    - ``release``: the release that applies subsequent commands (``extensions.releases``), or
+      ``DRAFT``.
     """
 
     voters: tuple[NodeId, ...] = ()
@@ -93,6 +94,10 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     @property
     def is_joint(self) -> bool:
         return bool(self.outgoing)
+
+    @property
+    def is_draft(self) -> bool:
+        return self.release == DRAFT
 
     @cached_property
     def all_voters(self) -> frozenset[NodeId]:

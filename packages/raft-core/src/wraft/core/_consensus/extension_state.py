@@ -110,7 +110,7 @@ class Code(Struct):
     """What this member's program can apply."""
 
     release: Release | None = None
-    """Its own release, or None if its code is not checked."""
+    """Its own release, ``DRAFT``, or None if its code has no source."""
     upgrade: tuple[Release, Release] | None = None
     """An earlier release whose state it has migrated, and its own."""
     can_apply: bool = True

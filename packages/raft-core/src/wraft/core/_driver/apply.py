@@ -98,7 +98,7 @@ class Applier(Struct, frozen=True):
             self.put(Applied(tuple(remote)))
 
     def _record_duration(self, first: int, commands: int, started: float, seconds: float) -> None:
-        # In development each edit replays the log, which a snapshot would prevent.
+        # In a draft, the checks or a debugger make commands slow.
         if seconds > ORDINARY_SECONDS and not self.machine.programs.releases.is_draft:
             self.compaction.on_slow_entry(seconds, commands)
             self.pauses.on_slow_entry(seconds - commands * ORDINARY_SECONDS)

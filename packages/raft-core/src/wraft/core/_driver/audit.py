@@ -25,6 +25,7 @@ _PHRASES: Final = {
     "chosen": "fixed the role of {}",
     "target_size": "set the target size to {}",
     "release": "switched to release {}",
+    "draft": "made the cluster {} a draft",
     "quota_bytes": "set the quota to {} bytes",
     "created": "created {}",
     "changed": "changed {}",
@@ -105,7 +106,9 @@ def _changes(before: Configuration, after: Configuration) -> _Changes:
     for setting in ("target_size", "quota_bytes"):
         if getattr(after, setting) != getattr(before, setting):
             changes[setting] = getattr(after, setting)
-    if before.release and after.release and after.release != before.release:
+    if after.is_draft and not before.is_draft:
+        changes["draft"] = after.cluster
+    elif before.release and after.release and after.release != before.release:
         changes["release"] = after.release.number
     return changes
 

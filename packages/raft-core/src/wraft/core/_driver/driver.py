@@ -214,7 +214,7 @@ class Driver:
         self._config = config
         self.machine = machine
         self.health = health
-        raft.code.release = machine.programs.own.release
+        raft.code.release = machine.programs.releases.pinned
         self._proposals = proposals
         self.queue = queue
         self.clients = RemoteClients()
@@ -304,7 +304,7 @@ class Driver:
         :raises Overloaded, TooLarge, Stopped, StateFailed: nothing was proposed, and ``done`` is
             not called
         """
-        if self.error is not None or self.health.replay_error:
+        if self.error is not None or self.health.replay_error or self.health.blocked:
             self._require_serving()
         if len(self._inbox) >= MAX_PENDING:
             raise Overloaded("inputs", MAX_PENDING)
@@ -441,6 +441,8 @@ class Driver:
         self.require_running()
         if self.health.replay_error:  # The results would come from a state that may be wrong.
             raise StateFailed(self.health.replay_error)
+        if self.health.blocked and self.raft.configuration.members == {self.raft.node_id}:
+            raise StateFailed(self.health.blocked.message)  # Nobody else could apply the command.
 
     def add_advice(self, error: RaftError) -> RaftError:
         """Return this error, with advice if the cluster is closed or has not started yet."""

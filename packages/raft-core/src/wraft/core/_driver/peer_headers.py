@@ -9,11 +9,10 @@ from msgspec import Struct
 
 from wraft.core._consensus.effects import HeaderReceived, Input, Send
 from wraft.core._consensus.membership.other_clusters import (
-    are_other_apps,
     are_separate,
+    check_app,
     own_header,
     why_refused,
-    wrong_app,
 )
 from wraft.core._consensus.state import RaftState
 from wraft.core._driver.dropped_messages import DroppedMessages
@@ -71,9 +70,11 @@ class PeerHeaders:
 
         :raises WrongApp: a keeper has sent another app's configuration, which is not stored yet
         """
-        if are_other_apps(self._raft.configuration.app, self._raft.app):
-            raise wrong_app(_CLUSTER, self._raft.configuration.app, self._raft.app)
         own = own_header(self._raft)
+        configuration = self._raft.configuration
+        # The log of a draft begins with real configurations if a sole member has converted it.
+        if configuration.keepers or not own.is_draft:
+            check_app(_CLUSTER, configuration, own)
         if own == self._own:
             return False
         self._own = own
@@ -105,9 +106,9 @@ class PeerHeaders:
         self._received[peer] = header
         if header != known:
             self._put(HeaderReceived(peer, header))
-        if are_other_apps(own.app, header.app):
+        if why_refused(own, header):
             if header.cluster and not own.cluster:
-                raise wrong_app(_CLUSTER, header.app, own.app)
+                check_app(_CLUSTER, header, own)
             if own.cluster and not header.cluster:
                 self._dropped.count += 1
                 return None  # The peer stops, and says why.

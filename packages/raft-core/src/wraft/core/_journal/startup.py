@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from wraft.core._consensus.configuration import Configuration, decode_configuration
 from wraft.core._consensus.effects import Checkpoint
 from wraft.core._consensus.log import Restored, Snapshot
-from wraft.core._consensus.membership.other_clusters import are_other_apps, wrong_app
+from wraft.core._consensus.membership.other_clusters import are_other_apps, wrong_app, wrong_mode
 from wraft.core._journal.records import (
     BOOTSTRAP_TERM,
     bootstrap_record,
@@ -29,7 +29,7 @@ from wraft.core._journal.records import (
 )
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.timeline import Contents
-from wraft.core._types import CLOSED, CONFIGURATION, NodeId, Release
+from wraft.core._types import CLOSED, CONFIGURATION, DRAFT, NodeId, Release
 from wraft.core._wire.records import Incarnation
 from wraft.core.errors import InvalidConfig, StorageFailed, Superseded
 from wraft.core.interfaces import Journal, Storage, TearingStorage
@@ -52,8 +52,8 @@ async def open_journal(
     :param bootstrap: start a new cluster, if the journal is new
     :param cluster: a random id for that cluster
     :param app: the name of this member's app
-    :param release: the cluster's initial release of the app
-    :raises WrongApp: the journal belongs to another app
+    :param release: the cluster's initial release of the app, or ``DRAFT``
+    :raises WrongApp: the journal belongs to another app, or to a draft and ``release`` is real
     :raises JournalDamaged: a record is damaged or missing
     :raises WrongJournal: the journal belongs to another member
     :raises UnsupportedVersion: a later version wrote it
@@ -61,9 +61,11 @@ async def open_journal(
     :raises StorageFailed: the storage rejected a record
     """
     restored = restore(await storage.load(), node_id)
-    stored = latest_configuration(restored).app
-    if are_other_apps(stored, app):
-        raise wrong_app("the stored data", stored, app)
+    stored = latest_configuration(restored)
+    if are_other_apps(stored.app, app):
+        raise wrong_app("the stored data", stored.app, app)
+    if stored.is_draft and release != DRAFT:
+        raise wrong_mode("the stored data", is_draft=True)
     drop_torn_record(storage, restored)
     if restored.incarnation.superseded:
         raise Superseded
@@ -109,7 +111,7 @@ async def prepare_bootstrap(storage: Storage, node_id: NodeId, contents: Content
             (node_id,),
             cluster=token_hex(8),
             app=programs.releases.app,
-            release=programs.release,
+            release=programs.releases.pinned,
             metadata=tuple(sorted(one for one in contents.metadata.items() if one[0] != CLOSED)),
         )
         await begin_with_snapshot(storage, node_id, first, machine.snapshot())

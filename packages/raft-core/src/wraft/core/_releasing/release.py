@@ -2,22 +2,22 @@
 
 import importlib
 import pkgutil
-import re
 import sys
 import tempfile
 from collections.abc import Mapping, Sequence
 from decimal import Decimal
 from pathlib import Path
 from types import FunctionType
-from typing import Any, Final, Literal
+from typing import Any, Literal
 
 from wraft.core._releasing import ReleaseError, Say
 from wraft.core._releasing.folder import add_release, discard_releases, write_files
 from wraft.core._releasing.migration import Loaded, check_app_name, check_migration
 from wraft.core._state_machine.code import Code, module_of
 from wraft.core._state_machine.equality import difference
-from wraft.core._state_machine.introspection import serializer_of, types_of_apply
+from wraft.core._state_machine.introspection import serializer_of
 from wraft.core._state_machine.parts import COLLECTIONS, SIMPLE, has_fields, parts_of
+from wraft.core._state_machine.problems import invalid_state
 from wraft.core._state_machine.releases import (
     RELEASES,
     Copy,
@@ -28,18 +28,9 @@ from wraft.core._state_machine.releases import (
     release_name,
 )
 from wraft.core._state_machine.sources import sources_of
+from wraft.core._state_machine.validation import check_class, release_problems
 from wraft.core._types import Release
 from wraft.core.errors import InvalidState
-
-_VIEW_IMPORT: Final = re.compile(
-    r"^ *(?:from|import) (wraft\.web|wraft import web|js|pyodide|pyscript)\b", re.MULTILINE
-)
-_PICKLE_IMPORT: Final = re.compile(r"^ *(?:from|import) (pickle|cloudpickle|dill)\b", re.MULTILINE)
-_INTROSPECTION: Final = re.compile(
-    r"\b(__(doc|file|import|module|package|path)__|getdoc|importlib|pkgutil|sys\.modules)\b"
-    r"|__subclasses__|(?<!getLogger\()(?<!\.)__name__(?! == '__main__')"
-)
-
 
 Mode = Literal["check", "release", "amend"]
 """Whether to write nothing, to add a release if needed, or to also accept edits to earlier ones."""
@@ -56,6 +47,10 @@ def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> N
     folder, home = _place_of(kind)
     if (code := releases.code) is None:
         raise ReleaseError(f"{title} must be a top-level class in a source file")
+    try:
+        check_class(state)
+    except InvalidState as error:
+        raise ReleaseError(str(error)) from None
     _check_initial_state(state)
     if not releases.all:
         _check_not_renamed(state, copies_in(folder, home))
@@ -75,8 +70,7 @@ def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> N
     elif mode != "check":
         release = Release(releases.next_number, code.fingerprint())
         files = releases.files(amends)
-        check_releasable(code)
-        _check_copy(code, files, home)
+        _check_copy(kind, code, files)
         check_migration(earlier, Loaded(release.number, state), say)
         add_release(folder / release_name(release), files)
         say(f"made release {release.number} of {title}: commit {folder}")
@@ -158,30 +152,22 @@ def _edited(releases: Releases, *, may_be_edited: bool) -> dict[str, str]:
     return edited
 
 
-def check_releasable(code: Code) -> None:
-    """:raises ReleaseError: the code would evidently behave differently in a saved copy"""
-    for path, text in code.files.items():
-        if found := _VIEW_IMPORT.search(text):
-            raise ReleaseError(
-                f"The State needs {found[1]} in {path}. Move that code to the view, so that the "
-                "State uses neither wraft.web nor js"
-            )
-        if found := _PICKLE_IMPORT.search(text):
-            raise ReleaseError(
-                f"{path} uses {found[1]}, which finds classes by name and would mix those of "
-                "different releases. Encode the data with msgspec or json instead"
-            )
-        if found := _INTROSPECTION.search(text):
-            raise ReleaseError(
-                f"{path} uses {found[0]}, which would behave differently in the saved copy of the "
-                "State. Write data and text as Python constants, and use `import` statements"
-            )
+def check_releasable(kind: type) -> None:
+    """Check that a saved copy of a State's code would work, without saving one.
+
+    :raises ReleaseError: it would not
+    """
+    releases = Releases(kind)
+    if releases.code is not None:
+        _check_copy(kind, releases.code, releases.files())
 
 
-def _check_copy(code: Code, files: Mapping[str, str], home: str) -> None:
+def _check_copy(kind: type, code: Code, files: Mapping[str, str]) -> None:
+    if problems := list(release_problems(kind, code)):
+        raise ReleaseError(str(invalid_state(kind, problems)))
     with tempfile.TemporaryDirectory() as scratch:
         write_files(Path(scratch), files)
-        copy = Copy(Path(scratch), home)
+        copy = Copy(Path(scratch), _place_of(kind)[1])
         _load(copy, "The copy of the State")
         _compare_modules(code, copy)
 
@@ -265,7 +251,7 @@ def _load(copy: Copy, title: str) -> Any:
     """Return the empty state of a copy."""
     try:
         state = copy.load()
-        types_of_apply(state)
+        check_class(state)
         serializer_of(state, 0)
     except Exception as error:
         raise ReleaseError(

@@ -1,4 +1,4 @@
-"""Walks the types within an annotation, and explains mistakes that msgspec reports misleadingly."""
+"""Walks the types within an annotation."""
 
 from collections.abc import Sequence
 from functools import cache
@@ -9,7 +9,6 @@ from msgspec import inspect
 from msgspec.structs import astuple
 
 from wraft.core._wire.decoding import type_info
-from wraft.core.errors import InvalidState
 
 IMPORT_ADVICE: Final = (
     "define or import its types at the top level of the module, and not under TYPE_CHECKING"
@@ -82,25 +81,9 @@ def is_array(kind: HasFields) -> bool:
     return isinstance(kind, inspect.NamedTupleType) or getattr(kind, "array_like", False)
 
 
-def check_annotation(kind: Any, user: str) -> None:
-    """:raises InvalidState: at any depth, this type has an undefined name or a pydantic model"""
-    try:
-        type_info(kind)
-    except NameError as error:
-        raise InvalidState(
-            f"{user} uses a field whose annotation cannot be resolved ({error}): {IMPORT_ADVICE}"
-        ) from error
-    except TypeError:
-        return  # Creating the decoder reports it.
-    for node in types_in(kind):
-        reject_pydantic(getattr(node, "cls", object))
-
-
-def reject_pydantic(kind: type) -> None:
-    """:raises InvalidState: this class is a pydantic model"""
-    for base in getattr(kind, "__mro__", ()):
-        if base.__name__ == "BaseModel" and base.__module__.startswith("pydantic."):
-            raise InvalidState(
-                f"{kind.__name__} is a pydantic model, which cannot be stored or sent: make it a "
-                "msgspec.Struct or a dataclass"
-            )
+def is_pydantic(kind: type) -> bool:
+    """Whether this class is a pydantic model."""
+    return any(
+        base.__name__ == "BaseModel" and base.__module__.startswith("pydantic.")
+        for base in getattr(kind, "__mro__", ())
+    )

@@ -23,7 +23,7 @@ from wraft.core._state_machine.commands import (
 from wraft.core._state_machine.cycles import encode
 from wraft.core._state_machine.equality import find_difference
 from wraft.core._state_machine.failures import command_failure, message_of
-from wraft.core._state_machine.introspection import check_defaults, types_of_apply
+from wraft.core._state_machine.introspection import types_of_apply
 from wraft.core._state_machine.isolation import (
     check_decimal_settings,
     isolated,
@@ -33,6 +33,7 @@ from wraft.core._state_machine.plain import is_plain
 from wraft.core._state_machine.sessions import Outcome
 from wraft.core._state_machine.stored import CommandDecoder
 from wraft.core._state_machine.unstorable import unencodable_field
+from wraft.core._state_machine.validation import check_class
 from wraft.core._state_machine.values import (
     ValueChanged,
     has_any,
@@ -42,7 +43,7 @@ from wraft.core._state_machine.values import (
 )
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core._wire.messages import FAILED
-from wraft.core.errors import InvalidState, OutcomeUnknown, RaftError
+from wraft.core.errors import OutcomeUnknown, RaftError
 from wraft.core.interfaces import State
 
 _encode: Final = msgspec.msgpack.Encoder().encode
@@ -51,26 +52,19 @@ _encode: Final = msgspec.msgpack.Encoder().encode
 class Codec:
     """The encodings of one State class.
 
-    :raises InvalidState: a command or a query is not annotated with types that can be sent
+    :raises InvalidState: see ``check_class``
     """
 
     def __init__(self, state: State) -> None:
+        check_class(state)
         self.command_type, self.result_type = types_of_apply(state)
         self._kind: Any = type(state)
         kind = self._kind
         self.run: Callable[..., Any] = isolated(kind, call)
         """Calls ``function(*arguments)`` in the context in which commands run."""
-        try:
-            self.commands: CommandDecoder[Any] = CommandDecoder(self.command_type, kind)
-            self.decode_result = MsgpackDecoder(self.result_type).decode
-        except TypeError as error:
-            raise InvalidState(
-                f"msgspec cannot decode the types of {kind.__name__}.apply: {error}"
-            ) from error
-        check_defaults(self.command_type)
+        self.commands: CommandDecoder[Any] = CommandDecoder(self.command_type, kind)
+        self.decode_result = MsgpackDecoder(self.result_type).decode
         self.queries = queries_of(kind)
-        for query in self.queries.values():
-            _ = query.call_type, query.decode_result  # Checks their types.
         methods = commands_of(kind).values()
         self._timer_only = {method.call_type for method in methods if method.timer_only}
         classes = (getattr(one, "cls", None) for one in types_in(self.command_type))

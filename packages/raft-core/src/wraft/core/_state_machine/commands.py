@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import decimal
 import inspect
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import suppress
 from functools import cached_property, partial, update_wrapper
+from operator import attrgetter
 from secrets import randbelow
-from types import NoneType
+from types import CodeType, NoneType, SimpleNamespace
 from typing import (
-    TYPE_CHECKING,
     Any,
     ClassVar,
     Concatenate,
@@ -30,13 +31,14 @@ from typing import (
 )
 
 import msgspec
-from msgspec.structs import asdict, astuple
+from msgspec.structs import asdict
 
 from wraft.core._context import Context
-from wraft.core._state_machine.annotations import IMPORT_ADVICE, check_annotation, reject_pydantic
+from wraft.core._state_machine.annotations import IMPORT_ADVICE, is_pydantic
 from wraft.core._state_machine.copying import copy_of
 from wraft.core._state_machine.equality import find_difference
 from wraft.core._state_machine.parts import is_hashable
+from wraft.core._state_machine.problems import Problem, invalid_state, type_problems
 from wraft.core._state_machine.sources import remember_sources
 from wraft.core._state_machine.values import is_exact_number
 from wraft.core._wire.decoding import MsgpackDecoder
@@ -47,6 +49,8 @@ R = TypeVar("R")
 S = TypeVar("S")
 S_contra = TypeVar("S_contra", contravariant=True)
 R_co = TypeVar("R_co", covariant=True)
+F = TypeVar("F", bound=Callable[..., Any])
+F_co = TypeVar("F_co", covariant=True)
 
 _FORWARD_REFERENCES: dict[str, Any] = (
     {"annotation_format": 3}
@@ -59,8 +63,11 @@ NEW_ID: Final = cast("str", type("NEW_ID", (), {})())
 """The default of a parameter that gets a unique id each time its command is created."""
 
 
-_UNBOUND: Final[set[tuple[str, str]]] = set()
+UNBOUND: Final[set[tuple[str, str]]] = set()
 """The module and name of each command that has not become an attribute of its class."""
+
+DISPATCHERS: Final[set[CodeType]] = set()
+"""The functions that apply a command, and have its context in their variable ``context``."""
 
 
 class Call(msgspec.Struct, Generic[S_contra, R_co], frozen=True):
@@ -110,38 +117,44 @@ class BoundCommand(Protocol[P, R_co]):
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Awaitable[R_co]: ...
 
 
-class Method(Generic[P, R]):
+class _NotAContext:
+    """For type checkers: a type that only ``Any`` and ``object`` accept."""
+
+
+class _TakesAnything(Protocol[P, R_co]):
+    """A method whose first parameter would accept a context, but is an ordinary argument."""
+
+    @overload
+    def __call__(self, state: Any, first: _NotAContext, /, *args: Any, **kwargs: Any) -> Any: ...
+    @overload
+    def __call__(self, state: Any, /, *args: P.args, **kwargs: P.kwargs) -> R_co: ...
+
+
+class Method:
     """A method whose calls are values that can be sent: a command or a query."""
 
     _base: ClassVar[type]
     """The base class of its calls."""
 
-    def __init__(self, function: Callable[..., R]) -> None:
-        self._noun = "command" if self._base is Call else "query"
+    def __init__(self, function: Callable[..., Any]) -> None:
+        self.noun = "command" if self._base is Call else "query"
         if not inspect.isfunction(function):
-            raise InvalidState(f"@{self._noun} needs a plain method, not {function!r}")
+            raise InvalidState(f"@{self.noun} needs a plain method, not {function!r}")
         update_wrapper(self, function)
-        self.function: Callable[..., R] = function
+        self.function: Callable[..., Any] = function
         self.name = function.__name__
         self.decimal_context = decimal.getcontext()
         """That of the import, which the member's thread may not see."""
-        _UNBOUND.add((function.__module__, function.__qualname__))
+        UNBOUND.add((function.__module__, function.__qualname__))
         self._title = function.__qualname__.rpartition("<locals>.")[2]
-        self._owner: type | None = None
-        if inspect.iscoroutinefunction(function) or inspect.isgeneratorfunction(function):
-            raise self._invalid("must be a plain function, without async or yield")
-        parameters = list(inspect.signature(function, **_FORWARD_REFERENCES).parameters.values())[
-            1:
-        ]
-        self._context = ""
-        if self._base is Call:
-            if not parameters or parameters[0].kind > inspect.Parameter.POSITIONAL_OR_KEYWORD:
-                raise self._lacks_context()
-            self._context = parameters.pop(0).name
+        self._owner: type = object
+        signature = inspect.signature(function, **_FORWARD_REFERENCES)
+        parameters = list(signature.parameters.values())[1:]
+        self.context_name = ""
+        """The name of its parameter for the context, or "" if it has none."""
+        if self._base is Call and parameters and _is_context(parameters[0], function):
+            self.context_name = parameters.pop(0).name
         self._signature = inspect.Signature(parameters)
-        for parameter in parameters:
-            if parameter.kind not in (parameter.POSITIONAL_OR_KEYWORD, parameter.KEYWORD_ONLY):
-                raise self._invalid(f"cannot take {parameter}: each argument is sent by its name")
         self._ids = {one.name: n for n, one in enumerate(parameters) if one.default is NEW_ID}
         """The position of each parameter whose default is ``NEW_ID``."""
         self._positional = [p.name for p in parameters if p.kind is not p.KEYWORD_ONLY]
@@ -150,12 +163,16 @@ class Method(Generic[P, R]):
         """Whether ``call_type`` has the method's own signature, which is much faster."""
 
     def __set_name__(self, owner: type, name: str) -> None:
-        reject_pydantic(owner)  # Or pydantic would ask to annotate this method as a field.
+        if is_pydantic(owner):  # Or pydantic would ask to annotate this method as a field.
+            raise InvalidState(
+                f"{owner.__name__} is a pydantic model, which cannot be stored or sent: make it a "
+                "msgspec.Struct or a dataclass"
+            )
         remember_sources(owner)
         self._owner = owner
-        _UNBOUND.discard((self.function.__module__, self.function.__qualname__))
+        UNBOUND.discard((self.function.__module__, self.function.__qualname__))
 
-    def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Any:
+    def __call__(self, *args: Any, **kwargs: Any) -> Any:
         """Return the call as a value. :raises TypeError: the arguments do not match."""
         if self._is_plain and len(args) == len(self._positional) and not kwargs:
             return self.call_type(*args)
@@ -192,7 +209,9 @@ class Method(Generic[P, R]):
 
     @cached_property
     def call_type(self) -> Any:
-        """The Struct type of its calls. :raises InvalidState: msgspec cannot decode a parameter."""
+        """The Struct type of its calls. :raises InvalidState: the method has ``problems``."""
+        if problems := list(self.problems()):
+            raise invalid_state(self._owner, problems)
         fields: list[Any] = []
         for name, parameter in self._signature.parameters.items():
             default = parameter.default
@@ -203,7 +222,6 @@ class Method(Generic[P, R]):
                 fields.append((name, self._hints[name], copy))
             else:
                 fields.append((name, self._hints[name], default))
-            self._decoder(self._hints[name], name)
         return msgspec.defstruct(
             self.name,
             fields,
@@ -229,9 +247,9 @@ class Method(Generic[P, R]):
         return self._hints["return"]
 
     @cached_property
-    def decode_result(self) -> Callable[[bytes], R]:
-        """Decodes its results. :raises InvalidState: msgspec cannot decode their type."""
-        return self._decoder(self.result_type, "its result").decode
+    def decode_result(self) -> Callable[[bytes], Any]:
+        """Decodes its results."""
+        return MsgpackDecoder(self.result_type).decode
 
     @property
     def _names(self) -> list[str]:
@@ -240,51 +258,77 @@ class Method(Generic[P, R]):
     @cached_property
     def _hints(self) -> dict[str, Any]:
         """Resolved lazily, because an annotation may name a class defined later in its module."""
-        owner = {} if self._owner is None else {self._owner.__name__: self._owner}
+        owner = {self._owner.__name__: self._owner}
+        return get_type_hints(self.function, localns=owner, include_extras=True)
+
+    def problems(self) -> Iterator[Problem]:
+        """Yield everything that is wrong with the method's signature."""
+        subject = f"the {self.noun} {self._title}"
+        for error in self._signature_errors():
+            yield Problem(self._owner, self.name, f"{subject} {error}")
+        with suppress(NameError):
+            for name, hint in self._hints.items():
+                if hint is not Context:
+                    part = "the result" if name == "return" else f"the parameter {name}"
+                    yield from type_problems(hint, self._owner, self.name, f"{part} of {subject}")
+
+    def _signature_errors(self) -> Iterator[str]:
+        if inspect.iscoroutinefunction(self.function) or inspect.isgeneratorfunction(self.function):
+            yield "must be a plain function, without async or yield"
+        names = []
+        for one in self._signature.parameters.values():
+            if one.kind in (one.POSITIONAL_OR_KEYWORD, one.KEYWORD_ONLY):
+                names.append(one.name)
+            else:
+                yield f"cannot take {one}: each argument is sent by its name"
         try:
-            hints = get_type_hints(self.function, localns=owner, include_extras=True)
+            hints = self._hints
         except NameError as error:
-            raise self._invalid(
-                f"has annotations that cannot be resolved ({error}): {IMPORT_ADVICE}"
-            ) from error
-        if self._context and hints.get(self._context) is not Context:
-            raise self._lacks_context()
-        for name in self._names:
-            if name not in hints:
-                raise self._invalid(f"must annotate its parameter {name}, such as {name}: str")
+            yield f"has annotations that cannot be resolved ({error}): {IMPORT_ADVICE}"
+            return
+        for name in (name for name in names if hints.get(name) is Context):
+            if self._base is Call:
+                yield f"must start with: def {self.name}(self, {name}: Context, ...)"
+            else:
+                yield (
+                    f"cannot take a Context, which only commands get: remove {name}, and pass what "
+                    "the query needs as an argument, such as player: str"
+                )
+        missing = [
+            f"its parameter {name}, such as {name}: str" for name in names if name not in hints
+        ]
+        if self.context_name and self.context_name not in hints:
+            missing.insert(0, f"its context as {self.context_name}: Context")
         if "return" not in hints:
-            raise self._invalid("must annotate its result, such as -> None")
-        return hints
-
-    def _decoder(self, kind: Any, what: str) -> MsgpackDecoder[Any]:
-        check_annotation(kind, self._title)
-        try:
-            decoder = MsgpackDecoder(kind)
-            info = msgspec.inspect.type_info(kind)
-        except TypeError as error:
-            raise self._invalid(f"has a type for {what} that cannot be sent: {error}") from error
-        if isinstance(info, msgspec.inspect.CustomType) and info.cls is not msgspec.Raw:
-            raise self._invalid(
-                f"has a type for {what} that cannot be sent: make {info.cls.__name__} a "
-                "msgspec.Struct or a dataclass"
-            )
-        return decoder
-
-    def _lacks_context(self) -> InvalidState:
-        return self._invalid(f"must start with: def {self.name}(self, context: Context, ...)")
-
-    def _invalid(self, error: str) -> InvalidState:
-        return InvalidState(f"the {self._noun} {self._title} {error}")
+            missing.append(f"its result, such as -> {'None' if self._base is Call else 'int'}")
+        if missing:
+            yield f"must annotate {'; '.join(missing)}"
 
 
-class CommandMethod(Method[P, R]):
+def _is_context(parameter: inspect.Parameter, function: Callable[..., object]) -> bool:
+    """Decide during the import, when other annotations may not be resolvable yet."""
+    if parameter.kind > parameter.POSITIONAL_OR_KEYWORD:
+        return False
+    if parameter.annotation is parameter.empty:
+        return parameter.name.lstrip("_") in {"context", "ctx"}
+    annotation = getattr(parameter.annotation, "__forward_arg__", parameter.annotation)
+    if not isinstance(annotation, str):
+        return annotation is Context
+    try:
+        module = SimpleNamespace(**inspect.unwrap(function).__globals__)
+        return attrgetter(annotation.strip("'\""))(module) is Context
+    except AttributeError:
+        return False
+
+
+class CommandMethod(Method, Generic[F_co]):
     """A method decorated with ``command``."""
 
     _base = Call
 
     def __init__(
         self,
-        function: Callable[..., R],
+        function: Callable[..., Any],
         *,
         optimistic: bool = True,
         timer_only: bool = False,
@@ -293,40 +337,86 @@ class CommandMethod(Method[P, R]):
         self.timer_only = timer_only
         self._optimistic = optimistic
         self.is_direct = self._is_plain and optimistic and not timer_only
-        """Whether ``apply`` only passes a call's fields to ``function``, by position."""
+        """Whether ``apply`` only passes the context, if any, and a call's fields, by position."""
 
+    # Overloading `command` instead would stop mypy from checking a method that mentions `Any`.
     @overload
-    def __get__(self, state: None, owner: type[S], /) -> Callable[P, Call[S, R]]: ...
+    def __get__(
+        self: CommandMethod[_TakesAnything[P, R]], state: None, owner: type[S], /
+    ) -> Callable[P, Call[S, R]]: ...
     @overload
-    def __get__(self, state: object, owner: type | None = None, /) -> BoundCommand[P, R]: ...
-    def __get__(self, state: object, owner: type | None = None, /) -> Any:
+    def __get__(
+        self: CommandMethod[Callable[Concatenate[Any, Context, P], R]],
+        state: None,
+        owner: type[S],
+        /,
+    ) -> Callable[P, Call[S, R]]: ...
+    @overload
+    def __get__(
+        self: CommandMethod[Callable[Concatenate[Any, P], R]], state: None, owner: type[S], /
+    ) -> Callable[P, Call[S, R]]: ...
+    @overload
+    def __get__(
+        self: CommandMethod[_TakesAnything[P, R]], state: object, owner: object = None, /
+    ) -> BoundCommand[P, R]: ...
+    @overload
+    def __get__(
+        self: CommandMethod[Callable[Concatenate[Any, Context, P], R]],
+        state: object,
+        owner: object = None,
+        /,
+    ) -> BoundCommand[P, R]: ...
+    @overload
+    def __get__(
+        self: CommandMethod[Callable[Concatenate[Any, P], R]],
+        state: object,
+        owner: object = None,
+        /,
+    ) -> BoundCommand[P, R]: ...
+    def __get__(self, state: object, owner: object = None, /) -> Any:
         return self if state is None else partial(self._call_method, state)
 
-    def _call_method(self, state: object, /, *args: Any, **kwargs: Any) -> R:
-        context = args[0] if args else kwargs.get(self._context)
-        if not isinstance(context, Context):
+    def _call_method(self, state: object, /, *args: Any, **kwargs: Any) -> Any:
+        context = args[0] if args else kwargs.get(self.context_name)
+        if isinstance(context, Context):
+            arguments = args[1:]
+        elif not self.context_name and (context := _running_context()):
+            arguments = args
+        else:
+            inner = f"self.{self.name}({'context, ' if self.context_name else ''}...)"
             raise TypeError(
                 f"to propose {self.name} or set a timer for it, use the class: {self._title}. "
-                f"Inside another command, pass the context: self.{self.name}(context, ...)"
+                f"Only another command can call it on a state, as {inner}"
             )
         if not self._optimistic and isinstance(context, Guess):
             raise NotOptimistic
         if self._ids:
-            self.fill_ids(args[1:], kwargs, context)
-        return self.function(state, *args, **kwargs)
+            self.fill_ids(arguments, kwargs, context)
+        return self.function(state, *(args if self.context_name else arguments), **kwargs)
 
-    def apply(self, state: object, call: Call[Any, R], context: Context) -> R:
+    def apply(self, state: object, call: Call[Any, Any], context: Context) -> Any:
         """Call the method with the arguments in ``call``."""
         if self.timer_only and context.sender:
             raise Refused(f"Only a timer can run {self.name}.")
         if not self._optimistic and isinstance(context, Guess):
             raise NotOptimistic
-        if self._is_plain:
-            return self.function(state, context, *astuple(call))
-        return self.function(state, context, **asdict(call))
+        if self.context_name:
+            return self.function(state, context, **asdict(call))
+        return self.function(state, **asdict(call))
 
 
-class QueryMethod(Method[P, R]):
+def _running_context() -> Context | None:
+    """Return the context of the command that is calling, if any.
+
+    Searching the stack costs only this rare call, whereas a variable would cost every command.
+    """
+    frame = inspect.currentframe()
+    while frame is not None and frame.f_code not in DISPATCHERS:
+        frame = frame.f_back
+    return None if frame is None else cast("Context", frame.f_locals["context"])
+
+
+class QueryMethod(Method, Generic[P, R]):
     """A method decorated with ``query``."""
 
     _base = Query
@@ -339,28 +429,26 @@ class QueryMethod(Method[P, R]):
         return self if state is None else partial(self.function, state)
 
 
-if TYPE_CHECKING:
-
-    class _Decorator(Protocol):
-        def __call__(
-            self, method: Callable[Concatenate[Any, Context, P], R], /
-        ) -> CommandMethod[P, R]: ...
-
-
 @overload
-def command(method: Callable[Concatenate[Any, Context, P], R], /) -> CommandMethod[P, R]: ...
+def command(method: F, /) -> CommandMethod[F]: ...
 @overload
-def command(*, optimistic: bool = True, timer_only: bool = False) -> _Decorator: ...
+def command(
+    *, optimistic: bool = True, timer_only: bool = False
+) -> Callable[[F], CommandMethod[F]]: ...
 def command(method: Any = None, /, **options: Any) -> Any:
     """Declare a method of a State as a command. A State that uses this must not define ``apply``.
 
     For example::
 
         @command
-        def play(self, context: Context, card: int) -> bool: ...
+        def play(self, card: int) -> bool: ...
 
-    ``Table.play(7)`` is then the command as a value, for ``Node.propose``. Another command calls
-    it as ``self.play(context, 7)``. The rules of ``ApplyState.apply`` also hold.
+    ``Table.play(7)`` is then the command as a value, for ``Node.propose``. A command that needs the
+    sender, the time, random numbers or timers takes ``context: Context`` as its first parameter.
+    The rules of ``ApplyState.apply`` also hold.
+
+    Another command calls it as ``self.play(7)``, or as ``self.play(context, 7)``. Only the second
+    form works if the method takes a context, and only there do type checkers know the result.
 
     Annotate the parameters and result with types that msgspec can encode. The log stores the names
     of the method and its parameters, so renaming one needs ``migrate_command``.
@@ -369,8 +457,8 @@ def command(method: Any = None, /, **options: Any) -> Any:
     :param optimistic: if False, a page shows the effect only once the command is committed. This
         extends to commands that call it, and to the pending changes queued behind it
     :param timer_only: if True, it can run only from a timer or from another command
-    :raises InvalidState: the method cannot be a command. Errors in its annotations are raised
-        later, when a member is created
+    :raises InvalidState: this is not a method. Errors in its signature are raised later, when a
+        member is created
     """
     if method is None:
         return partial(CommandMethod, **options)
@@ -401,7 +489,7 @@ def as_query(given: Any) -> Any:
 
 def queries_of(kind: type) -> dict[str, QueryMethod[..., Any]]:
     """Like ``commands_of``, for queries."""
-    return _methods_of(kind, QueryMethod, "query")
+    return _methods_of(kind, QueryMethod)
 
 
 def _is_empty(value: object) -> bool:
@@ -420,33 +508,15 @@ def _is_same(value: object, default: object) -> bool:
     return not find_difference(value, received, "")
 
 
-def commands_of(kind: type) -> dict[str, CommandMethod[..., Any]]:
-    """Return the commands of a class by name, including inherited ones.
-
-    :raises InvalidState: a command is shadowed by something that is not a command
-    """
-    return _methods_of(kind, CommandMethod, "command")
+def commands_of(kind: type) -> dict[str, CommandMethod[Any]]:
+    """Return the commands of a class by name, including inherited ones."""
+    return _methods_of(kind, CommandMethod)
 
 
-def _methods_of(kind: type, wanted: type[Method[..., Any]], noun: str) -> dict[str, Any]:
-    found: dict[str, Any] = {}
-    for base in reversed(kind.__mro__):
-        for name, value in vars(base).items():
-            if isinstance(value, wanted):
-                if value.name != name:
-                    raise InvalidState(f"{base.__name__}.{name} is an alias of {value.name}")
-                found[name] = value
-            elif callable(value) and (base.__module__, f"{base.__qualname__}.{name}") in _UNBOUND:
-                raise InvalidState(
-                    f"{base.__name__}.{name} has a decorator above @command or @query: put it below"
-                )
-            elif name in found:
-                raise InvalidState(f"{base.__name__}.{name} hides a {noun}: add @{noun}")
-    # Python treats a method with the same name as a field as that field's default.
-    defaults = kind.__struct_defaults__ if issubclass(kind, msgspec.Struct) else ()
-    both = [value.name for value in defaults if isinstance(value, wanted)]
-    for attribute in ("__struct_fields__", "__dataclass_fields__"):
-        both += found.keys() & set(getattr(kind, attribute, ()))
-    if both:
-        raise InvalidState(f"{kind.__name__}.{both[0]} is a field and a {noun}: rename one")
-    return found
+def _methods_of(kind: type, wanted: type[Method]) -> dict[str, Any]:
+    return {
+        name: value
+        for base in reversed(kind.__mro__)
+        for name, value in vars(base).items()
+        if isinstance(value, wanted)
+    }

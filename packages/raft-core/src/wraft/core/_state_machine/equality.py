@@ -30,6 +30,7 @@ from msgspec.msgpack import Ext
 from msgspec.structs import astuple
 
 from wraft.core._pace import Pace
+from wraft.core._state_machine.cycles import encode
 from wraft.core._state_machine.isolation import isolated
 from wraft.core._state_machine.parts import (
     COLLECTIONS,
@@ -72,6 +73,28 @@ def state_difference(one: Any, other: Any) -> str | None:
         if ours == theirs:
             return None
     return difference(one, other, kind.__name__)
+
+
+def differing_fields(state: Any, original: Any, pace: Pace = _UNPACED) -> list[str]:
+    """Return the names of the fields in which two States of one class differ."""
+    return [
+        name
+        for name in field_names(type(state))
+        if _has_changed(getattr(original, name, ...), getattr(state, name, ...), pace)
+    ]
+
+
+def _has_changed(original: object, value: object, pace: Pace) -> bool:
+    """Compare only if the encodings differ, as those of equal sets can. Encoding is much faster."""
+    with suppress(Exception):  # A value may not be encodable.
+        data = encode(original)
+        pace.add_bytes(data)
+        if data == encode(value):
+            return False
+    try:
+        return find_difference(original, value, "", pace=pace) is not None
+    except Exception:  # noqa: BLE001 - the user's values, such as one whose field was deleted
+        return True
 
 
 def compare_alike(one: ComparedState, other: ComparedState, pace: Pace = _UNPACED) -> bool:

@@ -21,6 +21,7 @@ from wraft.core._state_machine.equality import compare_alike
 from wraft.core._state_machine.failures import (
     clear_locals,
     encode_lost_result,
+    message_of,
 )
 from wraft.core._state_machine.introspection import (
     serializer_of,
@@ -33,14 +34,15 @@ from wraft.core._state_machine.sessions import (
     MAX_RESULT_BYTES,
     Outcome,
 )
-from wraft.core._state_machine.sharing import SharedObject, Sharing
+from wraft.core._state_machine.sharing import Apply, SharedObject, Sharing, Wrapper, unwrapped
 from wraft.core._state_machine.stored import StateDecoder
 from wraft.core._state_machine.timeline import Timeline, Timer
-from wraft.core._state_machine.unstorable import from_stored, to_stored
+from wraft.core._state_machine.unstorable import from_stored, to_stored, unencodable_field
 from wraft.core._state_machine.values import ValueChanged
 from wraft.core._types import Release
 from wraft.core._wire.messages import APPLIED, FAILED
 from wraft.core.errors import (
+    InvalidState,
     StateFailed,
     UnsupportedVersion,
 )
@@ -59,6 +61,8 @@ class Program:
     :param on_progress: see ``Hooks.on_progress``
     :param shown: an equal State that becomes the mirror
     :param checks_restore: ``save`` restores each custom snapshot as a trial
+    :param is_draft: fail a command that leaves the state unstorable, and see ``StateDecoder``
+    :param wrap_repeats: see ``StateMachine``
     :raises InvalidState: ``apply`` is not annotated, or the state cannot be saved
     """
 
@@ -70,6 +74,8 @@ class Program:
         *,
         shown: State | None = None,
         checks_restore: bool = False,
+        is_draft: bool = False,
+        wrap_repeats: Wrapper = unwrapped,
     ) -> None:
         self.codec = Codec(state)
         self.state = state
@@ -82,13 +88,16 @@ class Program:
         self.has_changed = True
         """Whether the state may have changed since ``Programs.update_own`` last migrated it."""
         self.converter = Converter(type(state), self.version)
-        self.serializer = serializer_of(state, self.version, on_progress)
-        self.sharing = Sharing(state, on_progress)
+        self.serializer = serializer_of(state, self.version, on_progress, is_draft=is_draft)
+        self.sharing = Sharing(state, on_progress, wrap_repeats)
         self._on_progress = on_progress
         self._apply = self.sharing.apply_function(state)
+        self._redo = wrap_repeats(self._apply)
         self._rollback: SpareCopy | RedoLog | None = None
         if wants_rollback(state):
             self.enable_rollback()
+            if is_draft:
+                self._apply = partial(self._apply_and_save, self._apply)
         self.mirror: Mirror | None = None
         if shown is not None:
             self.mirror = Mirror(shown, state, self.sharing, on_progress, self._on_mirror_differs)
@@ -153,6 +162,24 @@ class Program:
         if self.mirror is not None:
             self._on_progress()
             self.mirror.apply(command, data, new_context() if is_used else context)
+        return result
+
+    def _apply_and_save(self, apply: Apply, command: Any, context: Context) -> Any:
+        """Check after every command, because all members must fail the same ones."""
+        result = apply(command, context)
+        try:
+            self.serializer.save()
+        except MemoryError:
+            raise
+        except Exception as error:  # The user's code or values.
+            where = unencodable_field(self.state, type(self.state).__name__)
+            reason = f"a value in {where} breaks its annotation: {error}"
+            if isinstance(error, ValueChanged) or isinstance(self.state, SnapshotState):
+                reason = message_of(error)
+            raise InvalidState(
+                f"{type(command).__name__} was rolled back, because the state could not be "
+                f"stored afterwards: {reason}"
+            ) from error
         return result
 
     def _encode_timer(self, timer: tuple[float, Any, bool]) -> Timer:
@@ -265,7 +292,7 @@ class Program:
         """Roll back the commands that fail from now on."""
         commands = self.codec.commands
         if isinstance(self.state, SnapshotState):
-            self._rollback = RedoLog(self.serializer, self._apply, commands, self._on_progress)
+            self._rollback = RedoLog(self.serializer, self._redo, commands, self._on_progress)
             return
         spare = copy_of(self.state)
         apply = self.sharing.apply_function(spare, repeats=True)

@@ -3,6 +3,8 @@
 import logging
 from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import suppress
+from copy import copy
+from functools import partial
 from typing import Any, Final
 
 import msgspec
@@ -15,6 +17,7 @@ from wraft.core._state_machine.sessions import (
     Outcome,
     SessionCommands,
 )
+from wraft.core._state_machine.sharing import Wrapper
 from wraft.core._state_machine.timeline import Timer
 from wraft.core._types import Release
 from wraft.core._wire.messages import APPLIED
@@ -42,21 +45,35 @@ class Programs:
     """
 
     def __init__(
-        self, state: State, on_progress: Callable[[], None], *, is_shared: bool, is_lazy: bool
+        self,
+        state: State,
+        on_progress: Callable[[], None],
+        *,
+        is_shared: bool,
+        is_lazy: bool,
+        is_draft: bool,
+        wrap_repeats: Wrapper,
     ) -> None:
         private = private_copy(state) if is_shared else state
         shown = None if private is state else state
         self.releases = releases_of(type(state))
-        self.own = Program(
-            private, self.releases.own, on_progress, shown=shown, checks_restore=shown is not None
+        if is_draft:
+            self.releases = copy(self.releases)  # Other members in this process may be real.
+            self.releases.make_draft()
+        self._new_program = partial(Program, on_progress=on_progress, wrap_repeats=wrap_repeats)
+        self.own = self._new_program(
+            private,
+            self.releases.own,
+            shown=shown,
+            checks_restore=shown is not None,
+            is_draft=self.releases.is_draft,
         )
         """The code that this member was started with."""
         self.active = self.own
         """The code that applies the next command."""
         self.release: Release | None = None
-        """The release that the log named most recently, or None in a cluster without releases."""
+        """The release that the log named most recently, or None in a draft or without source."""
         self.is_lazy = is_lazy
-        self._on_progress = on_progress
 
     @property
     def readable(self) -> Program:
@@ -90,7 +107,7 @@ class Programs:
         :raises UnsupportedVersion: this member lacks the release, or is not lazy and its own
             release failed, so that it has nothing to show
         """
-        if release is None or release == self.release:
+        if release is None or release == self.release or self.releases.is_draft:
             return
         program = self._program_of(release)
         try:
@@ -121,6 +138,8 @@ class Programs:
 
         :raises UnsupportedVersion: this member lacks one of the two releases
         """
+        if self.releases.is_draft:
+            release = written_by = None
         self._program_of(release)  # Raises if this member lacks it.
         program = self._program_of(written_by)
         program.load(data)
@@ -135,8 +154,7 @@ class Programs:
         self.update_own()
 
     def _program_of(self, release: Release | None) -> Program:
-        lacks_source = self.own.release is None and not self.releases.is_draft
-        if release is None or release == self.own.release or lacks_source:
+        if release is None or self.own.release in (release, None):
             return self.own
         if release not in self.releases.usable:
             raise MissingRelease(self.releases.explain_missing(release), release.number)
@@ -145,7 +163,7 @@ class Programs:
             # Queries run on an earlier release only if it is `readable`.
             needs_mirror = self.is_lazy and self.own.mirror is not None
             shown = self.releases.load(release) if needs_mirror else None
-            return Program(state, release, self._on_progress, shown=shown)
+            return self._new_program(state, release, shown=shown)
         except Exception as error:
             raise UnsupportedVersion(
                 f"release {release.number} of the app cannot be loaded ({error!r}): restore its "

@@ -10,7 +10,6 @@ There is no index, so git merges two branches that each made a release 2 by keep
 releases that were deliberately edited. A copy is imported only when the log needs it.
 """
 
-import logging
 import re
 import sys
 from collections.abc import Callable, Mapping
@@ -24,7 +23,7 @@ from typing import Any, Final
 
 from wraft.core._state_machine.code import Code, extract, module_of
 from wraft.core._state_machine.sources import sources_of
-from wraft.core._types import Release
+from wraft.core._types import DRAFT, Release
 from wraft.core.errors import InvalidState
 
 RELEASES: Final = "_releases"
@@ -37,8 +36,6 @@ HEADER: Final = """\
 # isort: skip_file
 # mypy: ignore-errors
 """
-
-_log = logging.getLogger("wraft.core")
 
 
 class Copy:
@@ -91,8 +88,6 @@ class Releases:
             self.code = extract(sources, kind.__qualname__)
         if self.code is not None:
             _import_deferred(self.code)
-        elif not is_copy:
-            _log.warning("%s has no source file, so edits to it are not detected", kind.__name__)
         self.all = tuple(self.copies)
         """The saved releases, oldest first."""
         self.next_number = self.all[-1].number + 1 if self.all else 1
@@ -109,12 +104,16 @@ class Releases:
         """Whether this code is the latest release. If two share the highest number, neither is."""
         return bool(self.all) and self.usable == self.all
 
+    @property
+    def pinned(self) -> Release | None:
+        """What a cluster records if this program starts it."""
+        return DRAFT if self.is_draft else self.own
+
     def make_draft(self) -> None:
-        """Neither pin nor verify the code, because it is being edited in ``wraft web dev``."""
+        """Neither pin nor verify the code, because it is being edited."""
         self.is_draft = True
         self.own = None
         self.usable = ()
-        self.number = self.next_number
 
     def explain_missing(self, release: Release) -> str:
         """Explain why a release is not usable, and what to do about it."""
@@ -129,9 +128,10 @@ class Releases:
             return f"{uses}, which this program lacks: update it, including its {RELEASES} folder"
         return (
             f"{uses}, which this program lacks: the State was edited, and its earlier code "
-            f"({release_name(release)}) is not in {RELEASES}. No data is lost: put that code back, "
-            f"or keep the edit with `{command} --from DATA_DIR`, and restart. Without a member's "
-            f"data directory, run `{command}` on the earlier code and then on the edited code"
+            f"({release_name(release)}) is not in {RELEASES}. No data is lost. To keep the edit, "
+            f"put that code back, run `{command}`, redo the edit, and run it again. For a member "
+            f"that has a data directory, `{command} --from DATA_DIR` does all that. If this is "
+            "an experiment with only one member, pass draft=True or --draft instead"
         )
 
     def load(self, release: Release) -> Any:

@@ -14,21 +14,19 @@ Counting misses the globals that cannot be found, and it only samples the rows o
 import gc
 import logging
 import sys
-from collections import Counter, deque
+from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from enum import Enum
 from functools import cache, cached_property
-from inspect import get_annotations
 from itertools import compress, islice
 from types import ModuleType
-from typing import Any, Final, get_origin
+from typing import Any, Final, TypeAlias
 
 from msgspec import inspect
 
 from wraft.core._context import Context
 from wraft.core._pace import Pace, long_step
-from wraft.core._state_machine.annotations import types_in
 from wraft.core._state_machine.copying import copy_into, copy_of
 from wraft.core._state_machine.failures import clear_locals
 from wraft.core._state_machine.global_data import SMALL, GlobalData, References
@@ -42,9 +40,7 @@ from wraft.core._state_machine.parts import (
     is_hashable,
     of_class,
 )
-from wraft.core._state_machine.reach import class_variables
 from wraft.core._state_machine.values import ValueChanged
-from wraft.core.errors import InvalidState
 from wraft.core.interfaces import SnapshotState, State
 
 _log = logging.getLogger("wraft.core")
@@ -64,6 +60,15 @@ _SCALARS: Final = (
 )
 
 
+Apply: TypeAlias = Callable[[Any, Context], Any]
+Wrapper: TypeAlias = Callable[[Apply], Apply]
+
+
+def unwrapped(apply: Apply) -> Apply:
+    """The ``Wrapper`` that changes nothing."""
+    return apply
+
+
 class SharedObject(ValueChanged):
     """A State holds a global that commands may have modified once for each of its copies."""
 
@@ -71,11 +76,16 @@ class SharedObject(ValueChanged):
 class Sharing:
     """Gives each copy of a State its own copy of the globals that commands store in it.
 
-    :raises InvalidState: the State keeps data in its class
+    :param wrap_repeats: see ``StateMachine``
     """
 
-    def __init__(self, state: State, on_progress: Callable[[], None] = lambda: None) -> None:
-        _refuse_class_data(state)
+    def __init__(
+        self,
+        state: State,
+        on_progress: Callable[[], None] = lambda: None,
+        wrap_repeats: Wrapper = unwrapped,
+    ) -> None:
+        self._wrap_repeats = wrap_repeats
         self._on_progress = on_progress
         self.on_unreliable: Callable[[str], None] = _warn
         """Called if a command stores a row of a large table or a cache, which a member may miss."""
@@ -102,6 +112,8 @@ class Sharing:
         :param repeats: it only repeats commands that another copy has applied
         """
         apply = apply_function(state)
+        if repeats:
+            apply = self._wrap_repeats(apply)
         if not _uses_globals(self._kind, self._commands):
             return apply
         if not self._runs:
@@ -227,41 +239,6 @@ class Sharing:
             f"several times, and the state is not saved. The log is intact. {_REMEDY}, run `wraft "
             "release --amend`, and restart"
         )
-
-
-def _refuse_class_data(state: State) -> None:
-    """Refuse ``items = []`` in a class: it looks like a field, but all copies would share it."""
-    for owner, name in _class_data(state.__class__):
-        if name not in getattr(state, "__dict__", ()):
-            raise InvalidState(
-                f"{owner}.{name} belongs to the class, so all of its objects share it. Make it an "
-                "annotated field or assign it in __init__. If it is a constant, annotate it as a "
-                "ClassVar"
-            )
-
-
-@cache
-def _class_data(kind: type) -> list[tuple[str, str]]:
-    """Return the class and name of each mutable attribute that is not marked as a constant."""
-    records = inspect.StructType, inspect.DataclassType
-    kinds = {kind, *(node.cls for node in types_in(kind) if isinstance(node, records))}
-    bases = {base for one in kinds for base in (get_origin(one) or one).__mro__}
-    return sorted(
-        (base.__name__, variable.name)
-        for base in bases
-        for variable in class_variables(base)
-        if isinstance(variable.value, list | dict | set | deque)
-        and not _is_constant(base, variable.name)
-    )
-
-
-def _is_constant(owner: type, name: str) -> bool:
-    if name.isupper():
-        return True
-    with suppress(NameError):
-        annotation = str([get_annotations(base).get(name) for base in owner.__mro__])
-        return "ClassVar" in annotation or "Final" in annotation
-    return True
 
 
 @cache

@@ -170,10 +170,13 @@ class StateDecoder:
     """Decodes the fields of a State.
 
     :param version: the release number of this program
+    :param is_draft: other code may have stored the data under the same number. New fields then get
+        their defaults, and data that still does not fit goes through ``migrate``
     :raises TypeError: msgspec cannot decode this type
     """
 
-    def __init__(self, kind: type, version: int = 0) -> None:
+    def __init__(self, kind: type, version: int = 0, *, is_draft: bool = False) -> None:
+        self._is_draft = is_draft
         self._name = kind.__name__
         self._version = version
         self._type = type_info(kind)
@@ -189,6 +192,13 @@ class StateDecoder:
         :raises msgspec.DecodeError: it is damaged, or does not fit
         """
         pace = pace or Pace()
+        if self._is_draft and self._migrate is not None and written_by >= self._version:
+            with suppress(SchemaMismatch):
+                return self._decode_version(data, written_by, pace)
+            written_by = self._version - 1
+        return self._decode_version(data, written_by, pace)
+
+    def _decode_version(self, data: bytes, written_by: int, pace: Pace) -> Any:
         if written_by >= self._version or self._migrate is None:
             try:
                 state = self._decode(data, pace)
@@ -233,7 +243,7 @@ class StateDecoder:
             if stored is None:
                 raise SchemaMismatch(f"{self._name}.migrate must return the data")
         found = list(_differences(stored, self._type, pace))
-        if written_by < self._version:
+        if written_by < self._version or self._is_draft:
             found = [one for one in found if one.is_unknown or one.is_required]
         if found:
             only_new = not any(one.is_unknown or one.is_required for one in found)
@@ -247,7 +257,9 @@ class StateDecoder:
         """
         new_version = "make a new release with `wraft release`"
         migrate = f"convert the data of version {written_by} in `{self._name}.migrate`"
-        if written_by > self._version:
+        if self._is_draft:
+            advice = f"Undo the edit, or convert the data in `{self._name}.migrate`"
+        elif written_by > self._version:
             advice = f"Version {written_by} of the state wrote it: update this program"
         elif written_by < self._version:
             advice = f"Undo the change, or {migrate}"

@@ -546,6 +546,7 @@ class Header(Struct, frozen=True, array_like=True):
     - ``voter_priority``, ``is_volatile`` and ``switch_immediately``: from its ``Config``.
     - ``app``: the name of its State; a keeper has none.
     - ``upgrade``: the cluster's release and its own, if it offers to switch.
+    - ``is_draft``: whether it was started as a member of a draft.
     """
 
     cluster: Name = ""
@@ -558,6 +559,7 @@ class Header(Struct, frozen=True, array_like=True):
     upgrade: tuple[Release, Release] | None = None
     is_volatile: bool = False
     switch_immediately: bool = False
+    is_draft: bool = False
 
     @property
     def origin(self) -> tuple[str, int, str]:

@@ -22,9 +22,12 @@ from wraft.node._client.client import Connector
 from wraft.node._client.command_connection import call_member
 from wraft.node._errors import ExitCode, RequestFailed
 from wraft.node._member.requests import ChangeMembers, GetStatus, Init, Keep, TakeSnapshot, Transfer
+from wraft.node._service.control_socket import LocalConnector
 
 CHANGE_TIMEOUT: Final = 60.0
 """The default `--timeout` of commands that change the cluster, in seconds."""
+START_TIMEOUT: Final = 10.0
+"""Seconds that a member on this machine may take to start. One that needs longer has crashed."""
 _POLL_INTERVAL: Final = 0.1
 
 
@@ -50,6 +53,7 @@ def init(options: Options, *, alone: bool) -> None:
 def _request_init(member: Connector, seconds: float, *, alone: bool) -> str:
     """Retry while the member is still starting. A request that was sent is never retried."""
     end = time.monotonic() + seconds
+    give_up = time.monotonic() + START_TIMEOUT if isinstance(member, LocalConnector) else end
     while True:
         try:
             return call_member(member, Init(seconds, alone))
@@ -57,6 +61,9 @@ def _request_init(member: Connector, seconds: float, *, alone: bool) -> str:
             seconds = end - time.monotonic() - _POLL_INTERVAL
             if error.code != ExitCode.NOT_RUNNING or seconds <= 0:
                 raise
+            if time.monotonic() >= give_up:
+                message = f"{error}. If you have started it, it has exited: see its log"
+                raise RequestFailed(error.code, error.error, message) from error
         time.sleep(_POLL_INTERVAL)
 
 

@@ -31,6 +31,7 @@ from wraft.node._client.command_connection import call_member
 from wraft.node._data_directory import BackupFile, DataDirectory, Identity, default_name, write_file
 from wraft.node._errors import DataDirectoryRefused, NodeError
 from wraft.node._member.requests import TakeBackup
+from wraft.node._member.state_loader import load_state, reference_of
 from wraft.node._service.control_socket import describe_user
 from wraft.transport.common import new_member_id
 
@@ -50,15 +51,24 @@ def backup(options: Options, file: Path) -> None:
 @click.command(cls=Subcommand, writes=True)
 @click.argument("file", type=Path)
 @option("--name NAME", "the new member's name, as for `wraft run`", type=member_name)
+@option(
+    "--promote STATE",
+    "turn a draft's backup into real data, with this State's code as its release. The draft's "
+    "tokens are not kept",
+)
 @data_option
 @alone_option
 @json_option
-def restore(options: Options, file: Path, name: str | None, *, alone: bool) -> None:
+def restore(
+    options: Options, file: Path, name: str | None, promote: str | None, *, alone: bool
+) -> None:
     """Create a new cluster's first member from a FILE that `wraft backup` has written."""
     path = data_directory(options)
     saved = BackupFile.read(file)
     node_id = new_member_id(name or default_name(path))
-    identity = Identity(node_id=node_id, cluster_name="restored", state=saved.state)
+    state = None if promote is None else load_state(promote)
+    reference = saved.state if state is None else reference_of(state)
+    identity = Identity(node_id=node_id, cluster_name="restored", state=reference)
     logging.getLogger("wraft.core").addHandler(logging.NullHandler())  # It warns of a recovery.
     with closing(DataDirectory.open(path, create=True)) as directory:
         if directory.identity is not None:
@@ -72,15 +82,18 @@ def restore(options: Options, file: Path, name: str | None, *, alone: bool) -> N
                 saved.data,
                 storage,
                 node_id,
+                promote=state,
                 await_voters=not alone,
                 by=f"{by} with restore",
             )
         )
         directory.save_identity(identity)  # Last, so that no member starts from half a restore.
     text = (
-        f"Restored the cluster {saved.cluster} ({saved.state}) as of {saved.created}.\n"
+        f"Restored the cluster {saved.cluster} ({reference}) as of {saved.created}.\n"
         f"Start {node_id} with `wraft run --data {path} ...`, and the others in new directories.\n"
         f"{REPLACE_COPIES_FIRST}"
     )
+    if new.is_draft:
+        text += "\nIt is still a draft, so its members need --draft. For real data, use --promote."
     text += f"\n{AWAITS_VOTERS}" if new.awaits_voters else ""
-    write_result(options, text, member=node_id, state=saved.state, created=saved.created)
+    write_result(options, text, member=node_id, state=reference, created=saved.created)

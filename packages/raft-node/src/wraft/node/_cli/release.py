@@ -10,6 +10,7 @@ import click
 
 from wraft.core.unstable import (
     ReleaseError,
+    importing_state,
     module_of,
     release_state,
     releases_of,
@@ -22,10 +23,11 @@ from wraft.node._member.state_loader import load_state
 def release(name: str, directories: Sequence[Path], discard: Sequence[str], *, amend: bool) -> None:
     """Release a State, after restoring the code that these data directories have."""
     try:
-        state = load_state(name)
-        _check_nothing_private(type(state))
-        restore_releases(type(state), directories, discard, print)
-        release_state(state, name, print, "amend" if amend else "release")
+        with importing_state(name):  # The checks import the other States in the folder, too.
+            state = load_state(name)
+            _check_nothing_private(type(state))
+            restore_releases(type(state), directories, discard, print)
+            release_state(state, name, print, "amend" if amend else "release")
     except (ReleaseError, UnknownState, OSError) as error:
         raise click.ClickException(str(error)) from error
 

@@ -73,6 +73,11 @@ def _addresses(text: str) -> tuple[str, ...]:
     "its data (default: derived from the host name and the path of the data directory)",
     type=member_name,
 )
+@option(
+    "--draft",
+    "run a draft, whose State can be edited without releases. A draft and a real cluster refuse "
+    "each other's members and data, except that this converts the data of a sole member",
+)
 @option("--target-size N", "the odd number of voters to grow to", default=Config().target_size)
 @option(
     "--quota SIZE",
@@ -155,6 +160,7 @@ def run(options: Options, **given: Any) -> ExitCode:
         network=_read_network(given),
         data_directory=directory,
         name=given["name"],
+        draft=given["draft"],
         config=Config(
             target_size=given["target_size"],
             heartbeat_interval=given["election_timeout"] / 10,

@@ -174,7 +174,7 @@ def _facts(report: Report) -> list[tuple[str, str]]:
         facts.append(("error", status.error))
     if status.state.error is not None:
         facts.append(("outdated", f"cannot serve reads: {status.state.error}"))
-    if status.state.release:
+    if status.state.release or status.state.is_draft:
         facts.append(("release", describe_release(status)))
     if not status.configuration.settled:
         facts.append(("members", "changing"))

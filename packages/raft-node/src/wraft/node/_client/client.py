@@ -39,6 +39,7 @@ from wraft.core.unstable import (
     app_name_of,
     call_cancellable,
     check_no_token,
+    check_not_importing,
     check_number,
     command_failure,
     releases_of,
@@ -191,6 +192,7 @@ class Client(Generic[S_co]):
         :raises ClientRejected: the members rejected the token, or run a different State
         :raises InvalidConfig: the address or the token is missing or malformed
         """
+        check_not_importing("client")
         if self._config_error:
             raise errors.InvalidConfig(self._config_error)
         loop = asyncio.get_running_loop()

@@ -198,6 +198,8 @@ def check_versions(report: Report) -> Finding:
 def _check_release(status: Status) -> Finding:
     if error := status.state.migration_error:
         return Finding("versions", f"{error}.", "Correct `migrate`, and deploy a new release.")
+    if status.state.is_draft:
+        return Finding("versions", "This cluster is a draft: edits to its State are not checked.")
     if status.state.blocking_members:
         return Finding("versions", f"Release {describe_release(status)}.")
     return Finding("versions", "All connected members are compatible.")
@@ -206,6 +208,8 @@ def _check_release(status: Status) -> Finding:
 def describe_release(status: Status) -> str:
     """Name the release in use, and the members that block the switch to a newer one."""
     state = status.state
+    if state.is_draft:
+        return "none: this cluster is a draft"
     if not state.blocking_members:
         return str(state.release)
     return (

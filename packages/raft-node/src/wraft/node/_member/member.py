@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import os
+import socket
 import time
 from collections.abc import Callable, Sequence
 from contextlib import AsyncExitStack, ExitStack
@@ -22,13 +23,13 @@ from wraft.core.memory import MemoryStorage
 from wraft.core.status import CorruptState
 from wraft.core.unstable import (
     RELEASES,
-    ReleaseError,
     check_flag,
     check_methods,
     check_no_token,
     check_node_id,
+    check_not_importing,
     check_number,
-    check_releasable,
+    check_state,
     check_type,
     cluster_release,
     release_name,
@@ -36,6 +37,7 @@ from wraft.core.unstable import (
     types_of_apply,
 )
 from wraft.node._data_directory import ADDRESSES, BackupFile, DataDirectory, Identity, default_name
+from wraft.node._errors import DataDirectoryRefused
 from wraft.node._member.bootstrap import bootstrap_cluster
 from wraft.node._member.network import (
     IntroducerTransport,
@@ -47,6 +49,7 @@ from wraft.node._member.network import (
 from wraft.node._member.requests import handle_request
 from wraft.node._member.state_loader import reference_of
 from wraft.node._service.client_server import ClientServer
+from wraft.node._service.control_socket import REQUEST_GRACE, ControlServer
 from wraft.node._service.tokens import Tokens
 from wraft.node._stuck_entry import watch_applying
 from wraft.storage.sqlite import SqliteStorage
@@ -94,13 +97,15 @@ class Member(Generic[S_co]):
         Keepers vote if the key is `Kind.KEPT`, and relay between members that have no other
         connection. Requires `wraft-node[keeper]`
     :param transport: an unstarted transport to use instead of all the network options above
-    :param data_directory: where the member stores its data. It is locked while the member runs.
+    :param data_directory: where the member stores its data. It is locked while the member runs,
+        and `wraft status --data` reaches the member there.
         Without this or `storage`, the member persists nothing and cannot be restarted. Its
         `Config.voter_priority` is then 0; see also `Config.is_volatile`
     :param storage: a storage that has not been loaded, instead of `data_directory`
     :param node_id: the id of the member that `storage` belongs to, or None for a new member
     :param name: the name of a new member. If a member loses its storage, a new member with the same
         name replaces it. By default it is derived from the host name and the data directory
+    :param draft: whether the cluster is a draft, as for `Node`
     :param introducer_token_file: a file containing the access token for introducers and keepers. It
         is read before each connection
     :param on_event: called with each transport event. Must not raise
@@ -110,7 +115,7 @@ class Member(Generic[S_co]):
     :raises InvalidInvitationError: `cluster_key` contains no key
     :raises InvalidConfig: an argument is invalid, or two arguments conflict
     :raises ValueError: the address of an introducer or a keeper is malformed
-    :raises InvalidState: `state` is not a valid State
+    :raises InvalidState: `state` is not a valid State. The message lists all problems
     """
 
     node: Node[S_co]
@@ -133,6 +138,7 @@ class Member(Generic[S_co]):
         storage: Storage | None = None,
         node_id: NodeId | None = None,
         name: str | None = None,
+        draft: bool = False,
         config: Config | None = None,
         introducer_token_file: str | os.PathLike[str] | None = None,
         on_event: Callable[[Event], None] | None = None,
@@ -155,13 +161,21 @@ class Member(Generic[S_co]):
             keeper=keeper,
         )
         check_no_token(data_directory=data_directory, node_id=node_id, **asdict(network))
+        check_flag("draft", draft)
+        try:
+            check_state(state, is_draft=draft)
+        except InvalidState as error:
+            raise error.with_traceback(None) from None  # The message names the author's lines.
         self.command_type: Any = types_of_apply(state)[0]
         """The type of the commands that the state's `apply` takes."""
         self.state_reference = reference_of(state)
         """The class of the state, "module:Class"."""
         self.transport = _transport(network, transport, self._keys, data_directory, on_event)
-        self.client_server = ClientServer(partial(handle_request, self, in_program=True))
+        self.client_server = ClientServer(partial(handle_request, self))
         """Serves programs that are not members."""
+        self.is_embedded = True
+        """Whether it is part of a program, and so accepts only some of the CLI's requests."""
+        self._draft = draft
         self._state = state
         self._storage = storage
         self.data_directory = None if data_directory is None else Path(data_directory)
@@ -183,6 +197,7 @@ class Member(Generic[S_co]):
         :raises DataDirectoryRefused: the directory belongs to another cluster, or cannot be used
         :raises RaftError: see `Node` and `Node.__aenter__`
         """
+        check_not_importing("member")
         async with AsyncExitStack() as stack:
             storage = self._storage
             applying = None
@@ -194,7 +209,6 @@ class Member(Generic[S_co]):
                 state=self.state_reference,
             )
             if self.data_directory is not None:
-                _require_releasable(type(self._state))
                 directory = DataDirectory.open(self.data_directory, create=True)
                 stack.callback(directory.close)
                 identity = directory.match_identity(identity)
@@ -203,7 +217,7 @@ class Member(Generic[S_co]):
                     directory.journal, cluster_name=identity.cluster_name, node_id=identity.node_id
                 )
                 stack.push_async_callback(storage.close)
-                applying = stack.enter_context(watch_applying(directory.path))
+                applying = stack.enter_context(watch_applying(directory.path, logs=not self._draft))
 
             def keep_corrupt(corrupt: CorruptState) -> None:
                 if directory is not None:
@@ -224,6 +238,7 @@ class Member(Generic[S_co]):
                 node_id=identity.node_id,
                 storage=storage,
                 transport=self.transport,
+                draft=self._draft,
                 config=config,
                 keep_corrupt=keep_corrupt,
                 snapshot_on_exit=is_stored,
@@ -234,12 +249,20 @@ class Member(Generic[S_co]):
             if self._metrics is not None:
                 self._metrics.observe(self.node)
             self.tokens = Tokens(self.node)
+            control = None
+            if directory is not None and hasattr(socket, "AF_UNIX"):
+                control = ControlServer(directory.path, self.client_server)
+                # After the node, which completes the pending proposals when it stops.
+                stack.push_async_callback(control.close, REQUEST_GRACE)
             await stack.enter_async_context(self.node)
             _stop_when_closed(self.node, stack)
             if directory is not None:  # The class may have been renamed or moved.
                 directory.save_identity(replace(identity, state=self.state_reference))
                 _keep_code(self.node, type(self._state), directory, stack)
             self.client_server.start(self.node, parts_of(self.transport))
+            if control is not None:
+                stack.callback(control.stop_listening)
+                await self._listen(control)
             self._exit = stack.pop_all()
         if len(self._keys) > 1:
             _log.warning(
@@ -247,6 +270,14 @@ class Member(Generic[S_co]):
                 "both"
             )
         return self
+
+    async def _listen(self, control: ControlServer) -> None:
+        try:
+            await control.start()
+        except DataDirectoryRefused as error:
+            if not self.is_embedded:
+                raise
+            _log.warning("`wraft status --data` cannot reach this member: %s", error)
 
     async def __aexit__(
         self,
@@ -303,15 +334,6 @@ class Member(Generic[S_co]):
     def peer_stats(self) -> dict[NodeId, PeerStats]:
         """Return statistics about each known peer, if the transport has them."""
         return self.transport.stats() if isinstance(self.transport, TransportWithStats) else {}
-
-
-def _require_releasable(kind: type) -> None:
-    """Refuse to store data with code that could never be updated."""
-    if (code := releases_of(kind).code) is not None:
-        try:
-            check_releasable(code)
-        except ReleaseError as error:
-            raise InvalidState(f"{kind.__name__} could never be updated. {error}") from None
 
 
 def _keep_code(

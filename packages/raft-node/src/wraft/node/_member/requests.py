@@ -79,6 +79,7 @@ class AnyMember(Protocol):
     state_reference: str
     data_directory: Path | None
     started: float
+    is_embedded: bool
 
     @property
     def introducer_transport(self) -> IntroducerTransport | None: ...
@@ -259,7 +260,7 @@ class Report(msgspec.Struct, frozen=True, kw_only=True):
 class GetStatus(Request[Report], frozen=True):
     """Returns the member's status."""
 
-    for_admins = is_read_only = True
+    for_admins = for_programs = is_read_only = True
 
     async def run(self, member: AnyMember, _caller: Caller) -> Report:
         status = member.node.status()
@@ -476,15 +477,16 @@ def decode_request(data: bytes) -> Request[Any]:
     return request
 
 
-async def handle_request(
-    member: AnyMember, data: bytes, caller: Caller, *, in_program: bool = False
-) -> object:
+async def handle_request(member: AnyMember, data: bytes, caller: Caller) -> object:
     """Check an encoded request against the caller's rights, run it, and return its result."""
     request = decode_request(data)
     if caller.id:
         request.authorize(caller)
-    if in_program and not request.for_programs:
-        text = "this member is embedded in a program, and accepts only init, token and backup"
+    if member.is_embedded and not request.for_programs:
+        text = (
+            "this member is embedded in a program, and accepts only status, wait, doctor, init, "
+            "token and backup"
+        )
         raise RequestFailed(ExitCode.FAILED, "Refused", text)
     name = type(request).__name__
     fields = {"event": "RequestReceived", "request": name, "by": caller.by}

@@ -8,7 +8,6 @@ import os
 import signal
 import tempfile
 from contextlib import AsyncExitStack, suppress
-from functools import partial
 from math import inf
 from pathlib import Path
 from typing import Any, Final
@@ -22,16 +21,12 @@ from wraft.node._data_directory import DataDirectory, read_identity
 from wraft.node._errors import WAITING_FOR_DISK, DataDirectoryRefused, ExitCode, RequestFailed
 from wraft.node._member.member import Member
 from wraft.node._member.network import Network
-from wraft.node._member.requests import handle_request
 from wraft.node._member.state_loader import load_state
 from wraft.node._process.log import log_event
 from wraft.node._service.client_server import ClientServer
-from wraft.node._service.control_socket import ControlServer
+from wraft.node._service.control_socket import REQUEST_GRACE, ControlServer
 from wraft.node._service.rights import Caller
 from wraft.node._stuck_entry import skip_advice
-
-REQUEST_GRACE: Final = 2.0
-"""Seconds to finish responding to requests after the member has stopped."""
 
 OPEN_FILES: Final = 8192
 """More than the number of client and unauthenticated connections that the TCP transport allows."""
@@ -49,6 +44,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     network: Network
     data_directory: Path
     name: str | None = None
+    draft: bool = False
     config: Config = Config()
     metrics_address: tuple[str, int] | None = None
     """None disables the metrics server."""
@@ -94,33 +90,25 @@ async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
         on_event=log_event,
         data_directory=settings.data_directory,
         name=settings.name,
+        draft=settings.draft,
         config=settings.config,
         metrics=metrics,
     )
-    member.client_server.handle = partial(handle_request, member)
-    control = ControlServer(settings.data_directory, member.client_server)
-    try:
-        async with member, AsyncExitStack() as stack:
-            stack.callback(control.stop_listening)
-            member.node.observe_events(shutdown.on_event)
-            member.node.observe_status(shutdown.on_status)
-            if metrics is not None and settings.metrics_address is not None:
-                await stack.enter_async_context(
-                    metrics.serve(member.node, *settings.metrics_address)
-                )
-            await control.start()
-            _log_start(member, settings)
-            status = member.node.status()
-            if status.error is not None:  # It stopped before the observers were registered.
-                shutdown.on_event(Halted(status.error))
-            shutdown.on_status(status)
-            await shutdown.requested.wait()
-            if shutdown.exit_code in {ExitCode.REMOVED, ExitCode.SUPERSEDED}:
-                # After a forced recovery, it may have the only copy of acknowledged writes.
-                _log.error("move %s away to join again as a new member", settings.data_directory)
-    finally:
-        # Close this last: stopping the node completes all pending proposals, which need responses.
-        await control.close(REQUEST_GRACE)
+    member.is_embedded = False
+    async with member, AsyncExitStack() as stack:
+        member.node.observe_events(shutdown.on_event)
+        member.node.observe_status(shutdown.on_status)
+        if metrics is not None and settings.metrics_address is not None:
+            await stack.enter_async_context(metrics.serve(member.node, *settings.metrics_address))
+        _log_start(member, settings)
+        status = member.node.status()
+        if status.error is not None:  # It stopped before the observers were registered.
+            shutdown.on_event(Halted(status.error))
+        shutdown.on_status(status)
+        await shutdown.requested.wait()
+        if shutdown.exit_code in {ExitCode.REMOVED, ExitCode.SUPERSEDED}:
+            # After a forced recovery, it may have the only copy of acknowledged writes.
+            _log.error("move %s away to join again as a new member", settings.data_directory)
 
 
 def _log_start(member: Member[Any], settings: Settings) -> None:

@@ -27,6 +27,8 @@ _CREDENTIALS: Final = struct.Struct("iII")
 """`struct ucred`: process, user, group."""
 MAX_REQUEST_BYTES: Final = 16 * 2**20
 """The largest message that a member accepts."""
+REQUEST_GRACE: Final = 2.0
+"""Seconds to finish responding to requests after the member has stopped."""
 _MAX_WAITING: Final = 16 * 2**20
 """The limit of the send buffer, in bytes."""
 
@@ -131,11 +133,8 @@ class ControlServer:
             with socket_address(self._directory) as address:
                 # The data directory is locked, so an existing socket belongs to a dead process.
                 (self._directory / SOCKET).unlink(missing_ok=True)
-                mask = os.umask(0o177)
-                try:
-                    listener.bind(address)
-                finally:
-                    os.umask(mask)
+                listener.bind(address)
+                (self._directory / SOCKET).chmod(0o600)  # Nobody can connect until it listens.
             self._server = await asyncio.start_unix_server(self._accept, sock=listener)
         except OSError as error:
             listener.close()

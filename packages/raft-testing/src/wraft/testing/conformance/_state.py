@@ -9,6 +9,9 @@ from typing import Any, Final, TypeAlias
 import msgspec
 
 from wraft.core import Call, Context
+from wraft.core._releasing import ReleaseError
+from wraft.core._releasing.release import check_releasable
+from wraft.core._state_machine import validation
 from wraft.core._state_machine.digest import digest_of
 from wraft.core._state_machine.equality import difference
 from wraft.core._state_machine.introspection import types_of_apply
@@ -19,7 +22,7 @@ from wraft.core.errors import (
     InvalidState,
     OutcomeUnknown,
 )
-from wraft.core.interfaces import State
+from wraft.core.interfaces import SnapshotState, State
 from wraft.testing._replica import Replica
 
 Outcome: TypeAlias = tuple[str, Any]
@@ -66,13 +69,15 @@ class StateConformance:
         return "" if isinstance(command, Call) and command.__command__.timer_only else "me"
 
     def encode(self, state: State) -> bytes:
-        """Return the content of a state. Override this if msgspec cannot encode it."""
+        """Return the content of a state: its own ``snapshot`` if it has one, or else its fields."""
+        if isinstance(state, SnapshotState):
+            return state.snapshot()
         try:
             return msgspec.msgpack.encode(state)
         except TypeError as error:
+            self._types()  # It explains a class that no member could use.
             raise AssertionError(
-                f"msgspec cannot encode a {type(state).__name__} ({error}): "
-                "define encode(self, state) -> bytes"
+                f"a command has stored a value of a wrong type: {error}"
             ) from error
 
     # --- types ------------------------------------------------------------------------------------
@@ -187,10 +192,19 @@ class StateConformance:
 
     def test_a_snapshot_does_not_change_the_state(self) -> None:
         state = self._replay(self._decoded())
-        before = self.encode(state)
+        before = self._fields(state), self.encode(state)
         first = StateMachine(state).snapshot()
-        assert self.encode(state) == before, "snapshot has changed the state"
+        assert (self._fields(state), self.encode(state)) == before, "snapshot has changed the state"
         assert StateMachine(state).snapshot() == first, "a second snapshot differs from the first"
+
+    # --- releases ---------------------------------------------------------------------------------
+
+    def test_the_state_can_be_released(self) -> None:
+        self._types()
+        try:
+            check_releasable(type(self.make()))
+        except ReleaseError as error:
+            raise AssertionError(str(error)) from None
 
     # --- helpers ----------------------------------------------------------------------------------
 
@@ -201,6 +215,12 @@ class StateConformance:
     @cached_property
     def _sharing(self) -> Sharing:
         return Sharing(self.make())
+
+    def _fields(self, state: State) -> bytes | None:
+        """Encode the fields without the State's own ``snapshot``, if msgspec can."""
+        with suppress(TypeError):
+            return msgspec.msgpack.encode(state)
+        return None
 
     def _difference(self, one: State, other: State) -> str | None:
         """Describe where two states differ. Equal sets may encode in different orders."""
@@ -214,9 +234,9 @@ class StateConformance:
         """Return the annotated types of commands and results."""
         state = self.make()
         try:
-            StateMachine(state)
+            validation.check_state(state, may_have_data=True)
         except InvalidState as error:
-            raise AssertionError(str(error)) from error
+            raise AssertionError(str(error)) from None
         return types_of_apply(state)
 
     def _decoded(self) -> list[Any]:

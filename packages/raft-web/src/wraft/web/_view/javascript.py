@@ -92,7 +92,7 @@ def describe_error(error: Exception) -> dict[str, object]:
     return {"name": "Refused", "message": str(error), "type": kind, "details": details}
 
 
-def _make_call(method: Method[..., Any], title: str, arguments: object) -> Any:
+def _make_call(method: Method, title: str, arguments: object) -> Any:
     if not isinstance(arguments, dict):
         raise TypeError(f"{title} takes one object, with a property for each argument")
     converted = dict(arguments)

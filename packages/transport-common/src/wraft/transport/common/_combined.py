@@ -8,23 +8,15 @@ it is needed again.
 import sys
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Protocol, runtime_checkable
+from typing import Any, Protocol, runtime_checkable
 
 from wraft.transport.common._events import PeerState, PeerStats
 
 
 class PartTransport(Protocol):
-    """A part of a `CombinedTransport`. See wraft.core's `Transport` and its extensions."""
+    """A part of a `CombinedTransport`. See wraft.core's `Transport`."""
 
     max_payload: int
-
-    def set_incarnation(
-        self, number: int, nonces: tuple[str, ...], superseded: Callable[[], None]
-    ) -> None:
-        """Set the member's incarnation."""
-
-    def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
-        """Connect to some peers only."""
 
     async def start(
         self,
@@ -36,9 +28,6 @@ class PartTransport(Protocol):
 
     def send(self, peer: str, payload: bytes) -> bool:
         """Send a message."""
-
-    def stats(self) -> dict[str, PeerStats]:
-        """Return statistics about the peers."""
 
     async def stop(self) -> None:
         """Close everything."""
@@ -60,13 +49,10 @@ class RetryingTransport(Protocol):
         """Retry these peers rarely, because another transport reaches them."""
 
 
-@runtime_checkable
-class _PauseAware(Protocol):
-    def allow_pauses(self, seconds: float) -> None: ...
-
-
 class CombinedTransport:
     """Combines transports into one `Transport`, `FencingTransport` and `SelectiveTransport`.
+
+    Each optional method reaches the parts that have it.
 
     :param parts: any number of transports that have not been started, in order of preference
     """
@@ -76,8 +62,8 @@ class CombinedTransport:
         """The transports, in order of preference."""
         self.max_payload = min((part.max_payload for part in parts), default=sys.maxsize)
         """The size in bytes of the largest message that `send` accepts."""
-        self._connected: dict[PartTransport, frozenset[str]] = dict.fromkeys(parts, frozenset())
-        """The connected peers of each transport."""
+        self._connected = [frozenset[str]()] * len(parts)
+        """The connected peers of each transport. A part need not be hashable."""
         self._senders: dict[str, Callable[[str, bytes], bool]] = {}
         """The `send` of the first transport that has connected each peer."""
         self._peers_changed: Callable[[frozenset[str]], None]
@@ -93,19 +79,18 @@ class CombinedTransport:
                 self._is_superseded = True
                 superseded()
 
-        for part in self.parts:
-            part.set_incarnation(number, nonces, superseded_once)
+        for set_incarnation in self._optional("set_incarnation"):
+            set_incarnation(number, nonces, superseded_once)
 
     def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
         """Connect to some peers only. See wraft.core's `SelectiveTransport`."""
-        for part in self.parts:
-            part.choose_peers(needed, accept_others=accept_others)
+        for choose_peers in self._optional("choose_peers"):
+            choose_peers(needed, accept_others=accept_others)
 
     def allow_pauses(self, seconds: float) -> None:
         """Wait longer for silent peers. See wraft.core's `PauseAwareTransport`."""
-        for part in self.parts:
-            if isinstance(part, _PauseAware):
-                part.allow_pauses(seconds)
+        for allow_pauses in self._optional("allow_pauses"):
+            allow_pauses(seconds)
 
     async def start(
         self,
@@ -116,8 +101,8 @@ class CombinedTransport:
         """Start all transports. If one cannot start, stop the others and raise its error."""
         self._peers_changed = peers_changed
         try:
-            for part in self.parts:
-                await part.start(node_id, deliver, partial(self._on_peers, part))
+            for number, part in enumerate(self.parts):
+                await part.start(node_id, deliver, partial(self._on_peers, number))
         except BaseException:
             await self.stop()
             raise
@@ -137,8 +122,8 @@ class CombinedTransport:
     def stats(self) -> dict[str, PeerStats]:
         """Return statistics about all peers, from the transport that is used for each."""
         stats: dict[str, PeerStats] = {}
-        for part in self.parts:
-            for peer, found in part.stats().items():
+        for stats_of_part in self._optional("stats"):
+            for peer, found in stats_of_part().items():
                 if peer not in stats or stats[peer].state is not PeerState.CONNECTED:
                     stats[peer] = found
         return dict(sorted(stats.items()))
@@ -148,20 +133,21 @@ class CombinedTransport:
         for part in self.parts:
             await part.stop()
 
-    def _on_peers(self, changed: PartTransport, peers: frozenset[str]) -> None:
+    def _optional(self, name: str) -> list[Callable[..., Any]]:
+        return [getattr(part, name) for part in self.parts if hasattr(part, name)]
+
+    def _on_peers(self, changed: int, peers: frozenset[str]) -> None:
         """Report the peers, and tell the later transports which ones they need not connect to."""
         self._connected[changed] = peers
         before = self._senders.keys()
-        self._senders = {
-            peer: part.send for part in reversed(self.parts) for peer in self._connected[part]
-        }
+        parts = list(zip(self.parts, self._connected, strict=True))
+        self._senders = {peer: part.send for part, reached in reversed(parts) for peer in reached}
         if before != self._senders.keys():
             self._peers_changed(frozenset(self._senders))
-        later = self.parts[self.parts.index(changed) + 1 :]
         elsewhere = frozenset[str]()
-        for part in self.parts:
-            if part in later and isinstance(part, ExcludingTransport):
+        for number, part in enumerate(self.parts):
+            if number > changed and isinstance(part, ExcludingTransport):
                 part.exclude_peers(elsewhere)
             if isinstance(part, RetryingTransport):
-                part.set_fallback_peers(frozenset(self._senders) - self._connected[part])
-            elsewhere |= self._connected[part]
+                part.set_fallback_peers(frozenset(self._senders) - self._connected[number])
+            elsewhere |= self._connected[number]

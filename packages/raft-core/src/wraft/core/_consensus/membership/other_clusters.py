@@ -5,7 +5,8 @@ Every message has a ``Header``. A member ignores the message, including its term
 - The two members belong to different clusters, whose terms and logs are unrelated. Clusters can
   share a key if two members each bootstrapped one, if a recovery was forced on two survivors, or if
   a backup was restored (``wraft.core.recovery``).
-- They belong to different apps. If only one of them has a cluster, the other stops.
+- They belong to different apps, or only one of them to a draft. If only one of them has a cluster,
+  the other stops.
 
 A new member adopts its leader's cluster until it has a configuration. The entries from before a
 forced recovery do not name its survivor, so the member stores that separately: another recovery may
@@ -16,9 +17,10 @@ Two clusters stay separate until an operator stops one of them. Its members can 
 with empty storages.
 """
 
+from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.extensions.releases import own_upgrade
 from wraft.core._consensus.state import RaftState
-from wraft.core._types import NodeId, generation_of, is_keeper
+from wraft.core._types import DRAFT, NodeId, generation_of, is_keeper
 from wraft.core._wire.messages import NO_HEADER, Header
 from wraft.core.errors import WrongApp
 
@@ -44,6 +46,7 @@ def own_header(raft: RaftState) -> Header:
         own_upgrade(raft),
         bool(raft.config.is_volatile),
         raft.config.is_page,
+        raft.code.release == DRAFT,
     )
 
 
@@ -74,10 +77,37 @@ def wrong_app(what: str, its_app: str, own_app: str) -> WrongApp:
     )
 
 
+def wrong_mode(what: str, *, is_draft: bool) -> WrongApp:
+    """Return the error for a member that expects real data and has found a draft, or vice versa.
+
+    :param is_draft: whether ``what`` is the draft
+    """
+    if is_draft:
+        return WrongApp(
+            f"{what} is a draft, but this member expects real data, so nothing was changed. To "
+            "continue the draft, pass draft=True or --draft. To keep its data for real, promote a "
+            "backup of it: see docs/how_to/drafts.md"
+        )
+    return WrongApp(
+        f"{what} is real and not only this member's, so it cannot become a draft, and nothing was "
+        "changed. Remove draft=True or --draft, or give the draft its own storage and cluster key"
+    )
+
+
+def check_app(what: str, its: Header | Configuration, own: Header) -> None:
+    """:raises WrongApp: a member with this header must not join ``what``"""
+    if are_other_apps(its.app, own.app):
+        raise wrong_app(what, its.app, own.app)
+    if its.app and its.is_draft != own.is_draft:
+        raise wrong_mode(what, is_draft=its.is_draft)
+
+
 def why_refused(own: Header, other: Header) -> str | None:
     """Return why two members' apps are incompatible, or None."""
     if are_other_apps(own.app, other.app):
         return f'it belongs to the app "{other.app}", and this member to "{own.app}"'
+    if own.app and other.app and own.is_draft != other.is_draft:
+        return f"only {'this member' if own.is_draft else 'the peer'} was started as a draft"
     return None
 
 

@@ -14,7 +14,7 @@ from html import escape
 from pathlib import Path
 from typing import Final, cast
 
-from wraft.core.unstable import Mode
+from wraft.core.unstable import Mode, importing_state
 from wraft.web._tools.builder import BuildError, Say
 from wraft.web._tools.builder.project import App, read_app
 from wraft.web._tools.builder.releases import make_release
@@ -108,7 +108,8 @@ def _main(step: str, folder: str) -> None:
         elif step == "types":
             output.write(declarations(type(pkgutil.resolve_name(app.entry)().make_state())))
         else:
-            make_release(app, partial(print, file=output), cast("Mode", step))
+            with importing_state(app.name):
+                make_release(app, partial(print, file=output), cast("Mode", step))
     except BuildError as error:
         sys.exit(str(error))
 

@@ -61,7 +61,7 @@ class _Writer:
         self.definitions: list[str] = []
         self._names: dict[object, str] = {}
 
-    def method(self, method: Method[..., Any], result_format: str) -> str:
+    def method(self, method: Method, result_format: str) -> str:
         kinds = method.parameter_types
         parameters = signature(method.function).parameters
         optional = {one for one in kinds if parameters[one].default is not Parameter.empty}

@@ -13,7 +13,6 @@ import html
 import json
 import os
 import re
-import signal
 import socket
 import webbrowser
 from collections.abc import AsyncGenerator, Callable
@@ -29,6 +28,7 @@ from urllib.parse import urlsplit
 import msgspec
 from websockets.http11 import Request
 
+from wraft.cli.unstable.watching import stop_on_signals, watch_files
 from wraft.introducer import Server, serve
 from wraft.web._tools.builder import BuildError
 from wraft.web._tools.builder.archives import PACKAGES, join_files, split_files
@@ -46,8 +46,7 @@ from wraft.web._tools.builder.serve import Site, free_port, response_head
 from wraft.web._tools.builder.site import Options, build
 from wraft.web._tools.builder.views import prepare_view, view_files
 
-SCAN_INTERVAL: Final = 0.15  # seconds
-_EVENT_INTERVAL: Final = 0.05  # seconds
+_POLL_INTERVAL: Final = 0.05  # seconds
 _HOSTS: Final = tuple(f"window{number}.wraft-web.localhost" for number in range(3))
 """Browsers let an embedded page store data only if it is same-site with its parent."""
 
@@ -265,7 +264,7 @@ async def _events(site: DevSite) -> AsyncGenerator[bytes, None]:
         # The server notices a closed connection only when we yield.
         yield b"" if newest == known else b"data: " + msgspec.json.encode(newest) + b"\n\n"
         known = newest
-        await asyncio.sleep(_EVENT_INTERVAL)
+        await asyncio.sleep(_POLL_INTERVAL)
 
 
 async def serve_app(
@@ -288,21 +287,15 @@ async def serve_app(
             if (project := read_app(site.path)).view_source is not None:
                 site.view_server = await stack.enter_async_context(_serve_view(project, port, say))
             site.build()
-        stop = asyncio.Event()
-        loop = asyncio.get_running_loop()
-        for number in signal.SIGINT, signal.SIGTERM, getattr(signal, "SIGHUP", signal.SIGTERM):
-            with suppress(NotImplementedError):  # on Windows, where Ctrl-C raises an exception
-                loop.add_signal_handler(number, stop.set)
+        stop = stop_on_signals()
         server = serve(port=port, site=partial(_answer, site), is_local=True)
         await stack.enter_async_context(server)
         windows = f"http://{_HOSTS[0]}:{server.port}/"
         say(_links(site, server, windows))
         if open_browser:
             await asyncio.to_thread(webbrowser.open, windows)
-        while not stop.is_set():
+        async for _ in watch_files(site.path, stop):
             await _update(site, say)
-            with suppress(asyncio.TimeoutError):
-                await asyncio.wait_for(stop.wait(), SCAN_INTERVAL)
 
 
 @asynccontextmanager
@@ -324,7 +317,7 @@ async def _serve_view(
         while process.returncode is None:
             with suppress(OSError), socket.create_connection((host, port)):
                 break
-            await asyncio.sleep(SCAN_INTERVAL)
+            await asyncio.sleep(_POLL_INTERVAL)
         else:
             raise BuildError("Vite did not start. It needs Node.js 20.19 or newer, and `npm ci`")
         yield f"http://{host}:{port}"

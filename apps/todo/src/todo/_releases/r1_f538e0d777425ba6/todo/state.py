@@ -6,7 +6,6 @@
 # mypy: ignore-errors
 from msgspec import Struct
 from wraft.core import NEW_ID
-from wraft.core import Context
 from wraft.core import Refused
 from wraft.core import command
 MAX_ID_LENGTH = 32
@@ -25,11 +24,11 @@ class TodoState(Struct):
     name: str = ''
 
     @command
-    def add(self, context: Context, title: str, id: str=NEW_ID) -> None:
+    def add(self, title: str, id: str=NEW_ID) -> None:
         self.todos.setdefault(_checked_id(id), Todo(_checked(title)))
 
     @command
-    def retitle(self, context: Context, id: str, title: str, old: str | None=None) -> None:
+    def retitle(self, id: str, title: str, old: str | None=None) -> None:
         title = _checked(title)
         todo = self.todos.get(id)
         if todo is None:
@@ -39,34 +38,34 @@ class TodoState(Struct):
         self.todos[id] = Todo(title, todo.completed)
 
     @command
-    def set_completed(self, context: Context, id: str, completed: bool) -> None:
+    def set_completed(self, id: str, completed: bool) -> None:
         if id in self.todos:
             self.todos[id] = Todo(self.todos[id].title, completed)
 
     @command
-    def mark_all(self, context: Context, seen: dict[str, Todo], completed: bool) -> None:
+    def mark_all(self, seen: dict[str, Todo], completed: bool) -> None:
         for id, todo in seen.items():
             if self.todos.get(id) == todo:
                 self.todos[id] = Todo(todo.title, completed)
 
     @command
-    def remove(self, context: Context, id: str, old: str | None=None) -> None:
+    def remove(self, id: str, old: str | None=None) -> None:
         if id in self.todos and old in {None, self.todos[id].title}:
             del self.todos[id]
 
     @command
-    def remove_all(self, context: Context, seen: dict[str, Todo]) -> None:
+    def remove_all(self, seen: dict[str, Todo]) -> None:
         self.todos = {id: todo for id, todo in self.todos.items() if seen.get(id) != todo}
 
     @command
-    def move(self, context: Context, id: str, before: str | None) -> None:
+    def move(self, id: str, before: str | None) -> None:
         if id in self.todos and id != before:
             order = [other for other in self.todos if other != id]
             order.insert(order.index(before) if before in self.todos else len(order), id)
             self.todos = {other: self.todos[other] for other in order}
 
     @command
-    def restore(self, context: Context, todos: dict[str, Todo], before: dict[str, str]) -> None:
+    def restore(self, todos: dict[str, Todo], before: dict[str, str]) -> None:
         groups: dict[str | None, dict[str, Todo]] = {}
         for id, todo in todos.items():
             if id not in self.todos:
@@ -83,7 +82,7 @@ class TodoState(Struct):
         self.todos.update(last)
 
     @command
-    def rename(self, context: Context, name: str) -> None:
+    def rename(self, name: str) -> None:
         if len(trim(name)) > MAX_NAME_LENGTH:
             raise Refused(f'A name has at most {MAX_NAME_LENGTH} characters.')
         self.name = trim(name)

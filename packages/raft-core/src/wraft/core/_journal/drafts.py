@@ -1,0 +1,117 @@
+"""Drafts: clusters whose State can be edited without releases (``docs/how_to/drafts.md``).
+
+A draft has ``DRAFT`` as the release in its configuration, so every member and backup knows that it
+is one. Real data becomes a draft only if its sole member is started as one. A draft never becomes
+real, because nobody knows which code applied its log. Instead, a new cluster starts from its data.
+"""
+
+import logging
+from collections.abc import Iterable
+
+from msgspec.structs import replace
+
+from wraft.core._consensus.configuration import Configuration, encode_configuration
+from wraft.core._consensus.log import Restored
+from wraft.core._consensus.membership.other_clusters import are_other_apps, wrong_app, wrong_mode
+from wraft.core._journal.startup import append_and_wait, latest_configuration
+from wraft.core._state_machine.sessions import decode_session_commands
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._state_machine.timeline import Timer
+from wraft.core._state_machine.validation import check_state
+from wraft.core._types import COMMAND, CONFIGURATION, DRAFT, Entry
+from wraft.core._wire.records import Step, encode_record
+from wraft.core.errors import OperationRefused, UnsupportedVersion
+from wraft.core.interfaces import State, Storage
+
+_log = logging.getLogger("wraft.core")
+
+
+async def open_draft(storage: Storage, restored: Restored, machine: StateMachine) -> None:
+    """Check that the edited code can read a journal, and convert it if it is real.
+
+    :raises WrongApp: it is real, and the cluster has or expects other members
+    :raises UnsupportedVersion: the data does not fit the code; nothing was written
+    :raises StorageFailed: the storage rejected the conversion
+    """
+    stored = latest_configuration(restored)
+    is_real = bool(stored.members) and not stored.is_draft
+    if is_real and not _is_sole_member(restored, stored):
+        raise wrong_mode("the stored data", is_draft=False)
+    snapshot = restored.snapshot
+    later = [one for one in restored.entries if snapshot is None or one.index > snapshot.index]
+    _load(machine, None if snapshot is None else snapshot.data, later)
+    if is_real:
+        await _convert(storage, restored, stored)
+        _log.warning("the data of member %s is a draft from now on", restored.node_id)
+
+
+def _is_sole_member(restored: Restored, stored: Configuration) -> bool:
+    """A lossy storage may have lost the entry that added the others (``amnesia.on_start``)."""
+    last_index = restored.base_index + len(restored.entries)
+    is_latest = restored.incarnation.configuration_index <= last_index
+    return is_latest and stored.members == {restored.node_id} and not stored.awaits_voters
+
+
+def _load(machine: StateMachine, snapshot: bytes | None, later: Iterable[Entry] = ()) -> None:
+    """Restore a snapshot, and check that its timers and the later commands can be read."""
+    programs = machine.programs
+    what = "the data"
+    try:
+        if snapshot is not None:
+            machine.restore(snapshot)
+        what = "a timer"
+        programs.decode_timers(machine.timeline.timers.values())
+        what = "a command that must be replayed"
+        for entry in later:
+            if entry.kind == COMMAND:
+                programs.decode_batch(decode_session_commands(entry.data))
+    except UnsupportedVersion as error:
+        reason = str(error.__cause__ or error).removesuffix(". The stored data is unchanged")
+        advice = "" if "Undo the edit" in reason else ". Undo the edit"
+        raise UnsupportedVersion(
+            f"{what} no longer fits {type(machine.state).__name__}: {reason}{advice}. Nothing is "
+            "lost. To start again without the data, delete the draft's storage"
+        ) from None
+
+
+async def _convert(storage: Storage, restored: Restored, stored: Configuration) -> None:
+    """Write what the only voter would write as the leader of a new term."""
+    node_id, term = restored.node_id, restored.term + 1
+    index = restored.base_index + len(restored.entries) + 1
+    configuration = replace(stored, release=DRAFT, by="", via=node_id)
+    entry = Entry(index, term, CONFIGURATION, encode_configuration(configuration))
+    incarnation = replace(restored.incarnation, configuration_index=index)
+    step = Step(restored.sequence + 1, term, node_id, 0, (entry,), incarnation=incarnation)
+    record = encode_record(step)
+    await append_and_wait(storage, record)
+    restored.term, restored.voted_for, restored.incarnation = term, node_id, incarnation
+    restored.entries = [*restored.entries, entry]
+    restored.sequence = step.sequence
+    restored.record_bytes += len(record)
+
+
+def promote_snapshot(
+    configuration: Configuration, data: bytes, state: State
+) -> tuple[Configuration, bytes]:
+    """Return the configuration and the snapshot of a draft, as the real ``state`` would have them.
+
+    :raises OperationRefused: this is not a draft
+    :raises InvalidState, WrongApp, UnsupportedVersion: ``state`` cannot take over the data
+    """
+    if not configuration.is_draft:
+        raise OperationRefused("this backup is not a draft's, so restore it without promoting it")
+    check_state(state)
+    draft = StateMachine(state, is_draft=True)
+    if are_other_apps(configuration.app, draft.programs.releases.app):
+        raise wrong_app("the backup", configuration.app, draft.programs.releases.app)
+    _load(draft, data)
+    program = draft.programs.own
+    real = StateMachine(state)
+    real.programs.switch_to(real.programs.own.release)
+    real.sessions, real.timeline = draft.sessions, draft.timeline
+    real.timeline.timers = {
+        number: Timer(timer.when, program.command_of(timer), timer.is_duration, program.version)
+        for number, timer in draft.timeline.timers.items()
+    }
+    # The metadata holds the draft's tokens, which were not treated as secrets.
+    return replace(configuration, release=real.programs.release, metadata=()), real.snapshot()
