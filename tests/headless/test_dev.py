@@ -146,6 +146,24 @@ def test_no_acknowledged_write_changes_when_the_code_is_edited_under_load(dev: D
     assert [dev.run("query", "total", member=number) for number in range(3)] == [str(total)] * 3
 
 
+def test_only_released_code_can_be_promoted(dev: Dev) -> None:
+    dev.expect("Press Ctrl-C")
+    dev.run("backup", "draft.backup")
+    promote = ("restore", "draft.backup", "--promote", "tickets:Tickets", "--data", "db")
+    assert "run `wraft release tickets:Tickets` first" in wraft(dev.folder, *promote).stderr
+    wraft(dev.folder, "release", "tickets:Tickets")
+    assert wraft(dev.folder, *promote).returncode == 0
+
+
+def test_deleting_the_data_starts_again_with_none(dev: Dev) -> None:
+    dev.expect("Press Ctrl-C")
+    assert dev.buy(2) == "2"
+    (dev.folder / ".wraft-dev").rename(dev.folder / "trash")
+    assert "Traceback" not in dev.expect("was deleted.*when you save")[0]
+    dev.edit("Too many", "No", "Press Ctrl-C")
+    assert dev.buy(1) == "1"
+
+
 def test_the_members_end_if_wraft_dev_is_killed(dev: Dev) -> None:
     dev.expect("Press Ctrl-C")
     dev.process.kill()
@@ -207,5 +225,5 @@ async def test_status_and_doctor_reach_an_embedded_member(tmp_path: Path) -> Non
 
 def test_init_gives_up_on_a_member_that_has_crashed(tmp_path: Path) -> None:
     assert wraft(tmp_path, "run", "--state", "nowhere:Tickets", "--data", "data").returncode
-    done = wraft(tmp_path, "init", "--data", "data", "--timeout", "86400")
-    assert "it has exited: see its log" in done.stderr
+    done = wraft(tmp_path, "init", "--data", "data")
+    assert "If you have started it, see its log" in done.stderr

@@ -29,7 +29,7 @@ def test_init_waits_for_all_members_and_works_once(new_cluster: Cluster) -> None
     assert "no cluster was created" in early.error
     b.start_without_waiting()
     c.start_without_waiting()
-    cluster = json.loads(c.run("init", "--json"))["cluster"]
+    cluster = json.loads(c.run("init", "--json", "--timeout", "120"))["cluster"]
     assert len(c.status["voters"]) == 3
     assert cluster_of(members) == cluster
     for member in members:

@@ -193,6 +193,9 @@ def _edit(source: str, number: int) -> str:
     module = ast.parse(source)
     state = [node for node in module.body if isinstance(node, ast.ClassDef)][-1]
     (add,) = (one for one in state.body if isinstance(one, ast.FunctionDef) and one.name == "add")
+    if add.args.args[1].arg != "context":  # The later versions set timers.
+        module.body.insert(1, ast.parse("from wraft.core import Context").body[0])
+        add.args.args.insert(1, ast.arg("context", ast.Name("Context")))
     text = add.args.args[2].arg
     if number == EDITED:
         add.body[:0] = ast.parse(f"{text} = {text}.upper()").body

@@ -83,6 +83,23 @@ class Street(Struct):
     def build(self) -> None: ...
 
 
+class Defaults(Struct):
+    name: str = None  # type: ignore[assignment]  # add `| None`
+    count: int = "many"  # type: ignore[assignment]  # correct its default
+
+    @command
+    def go(self) -> None: ...
+
+
+class Unresolved(Struct):
+    owner: "Nobody" = 0  # type: ignore[name-defined]  # noqa: F821  # top level of the module
+    name: str = None  # type: ignore[assignment]  # add `| None`
+    hook: Callable[[], None] | None = None  # use a name
+
+    @command
+    def go(self) -> None: ...
+
+
 class Pickling:
     def __init__(self) -> None:
         self.total = 0
@@ -127,7 +144,15 @@ def error_of(runner: str, state: object) -> str:
 
 @pytest.mark.parametrize("runner", RUNNERS)
 @pytest.mark.parametrize(
-    "kind, count", [(UntypedMap, 3), (Scheduler, 9), (Street, 2), (RandomDefault, 1)]
+    "kind, count",
+    [
+        (UntypedMap, 3),
+        (Scheduler, 9),
+        (Street, 2),
+        (Defaults, 2),
+        (Unresolved, 3),
+        (RandomDefault, 1),
+    ],
 )
 def test_one_error_names_the_line_and_the_remedy_of_each_mistake(
     runner: str, kind: type, count: int

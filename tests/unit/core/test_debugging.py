@@ -2,6 +2,7 @@
 
 import logging
 import sys
+from bdb import BdbQuit
 from pathlib import Path
 from threading import Thread
 from typing import Any
@@ -98,6 +99,17 @@ async def test_a_real_member_mutes_nothing_and_calls_an_observer_once(output: Ou
         node.observe_applied(lambda command, _: observed.append(command))
         await node.propose(Noisy.add(1))
     assert (output.counts(), observed) == ({3}, [Noisy.add(1)])
+
+
+def test_quitting_the_debugger_interrupts_instead_of_failing_the_command(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    def leave() -> None:
+        raise BdbQuit
+
+    monkeypatch.setattr(sys, "breakpointhook", leave)
+    with pytest.raises(KeyboardInterrupt):
+        Replica(Noisy()).propose(Noisy.add(1))
 
 
 def test_other_threads_are_not_muted(capsys: pytest.CaptureFixture[str]) -> None:

@@ -16,6 +16,7 @@ from msgspec import Struct
 from tests.waiting import eventually
 from wraft.core import (
     CommandFailed,
+    Config,
     Environment,
     InvalidConfig,
     Node,
@@ -183,6 +184,17 @@ async def test_real_data_stays_real_if_the_draft_cannot_read_it(edit: Edit) -> N
     assert await add(edit(), storage, 1, draft=False) == 2
 
 
+async def test_edited_code_never_replays_real_commands(edit: Edit) -> None:
+    counter, storage = edit(), MemoryStorage()
+    async with Node(counter(), storage=storage) as node:
+        await node.propose(counter.add(1))
+        node.halt(Stopped("crashed"))
+    with pytest.raises(WrongApp, match=r"with the earlier code .* and stop it cleanly"):
+        await add(edit(HUNDREDFOLD), storage, 1)
+    assert await add(edit(), storage, 1, draft=False) == 2
+    assert await add(edit(HUNDREDFOLD), storage, 1) == 102
+
+
 class Members:
     def __init__(self) -> None:
         self.network = MemoryNetwork()
@@ -221,6 +233,11 @@ async def test_a_cluster_that_expects_more_voters_does_not_become_a_draft(edit: 
     with pytest.raises(WrongApp, match="cannot become a draft"):
         async with members.node("b", counter, draft=True):
             pass
+    alone = Config(target_size=1)
+    async with Node(
+        counter(), node_id="b", storage=members.storages["b"], draft=True, config=alone
+    ) as b:
+        assert await b.propose(counter.add(1)) == 1
 
 
 @pytest.mark.parametrize("seed", range(12))

@@ -22,7 +22,7 @@ from wraft.node import ALL_RIGHTS, Client, ClientRejected, Member, NotConnected
 from wraft.node._client.client import connector
 from wraft.node._client.command_connection import CommandConnection
 from wraft.node._errors import ExitCode, RequestFailed
-from wraft.node._member.requests import GetStatus
+from wraft.node._member.requests import GetStatus, Transfer
 from wraft.node._service import budget, client_server
 from wraft.transport.common.unstable import new_token
 
@@ -298,10 +298,12 @@ async def ask(address: str) -> None:
         await member.call(GetStatus())
 
 
-async def test_a_member_in_a_program_takes_no_requests() -> None:
+async def test_a_member_in_a_program_reports_its_status_but_cannot_be_reconfigured() -> None:
     async with cluster() as members:
-        with pytest.raises(RequestFailed, match="is embedded in a program"):
-            await ask(members.addresses[0])
+        await ask(members.addresses[0])
+        async with CommandConnection(connector(members.addresses[0], KEY)) as member:
+            with pytest.raises(RequestFailed, match="is embedded in a program"):
+                await member.call(Transfer(10))
 
 
 async def test_without_a_response_the_member_is_not_running() -> None:

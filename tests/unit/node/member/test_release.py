@@ -117,5 +117,5 @@ def test_a_state_that_could_never_be_released_stores_nothing(tmp_path: Path) -> 
     run = partial(run_in, tmp_path)
     (tmp_path / "shop.py").write_text(SCRIPT.replace("+= 1", "+= len(__file__)"))
     said = run(f"shop.py {run('-m wraft new')} 1 init")
-    assert "Shop could never be updated. shop.py uses __file__" in said
+    assert "Shop could never be updated, because it uses __file__" in said
     assert not (tmp_path / "data").exists()

@@ -37,7 +37,7 @@ def test_modules_in_the_working_directory_are_found(working_directory: Path) -> 
         ("missing.module:State", "from the current directory or an .* No module named 'missing'"),
         ("wraft.core.missing:State", "No module named 'wraft.core.missing'"),
         ("wraft.core:Missing", "module 'wraft.core' has no attribute 'Missing'"),
-        (f"{KEY_VALUE}.items.more", "items.more cannot be imported .* has no attribute"),
+        (f"{KEY_VALUE}.items.more", "items.more cannot be imported: .* has no attribute"),
         ("wraft.core:__doc__", "is not a class or function"),
         (
             "wraft.core._state_machine.commands:CommandMethod",
@@ -45,7 +45,7 @@ def test_modules_in_the_working_directory_are_found(working_directory: Path) -> 
         ),
         ("wraft.core:Config", "it has no @command"),
         ("needs_another:State", "No module named 'missing_package'"),
-        ("broken:State", "cannot be imported .*: ZeroDivisionError"),
+        ("broken:State", "cannot be imported: ZeroDivisionError.*broken.py:1"),
     ],
 )
 def test_an_error_says_why_there_is_no_state(

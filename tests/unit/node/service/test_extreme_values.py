@@ -198,12 +198,11 @@ class Cluster:
 
     async def check_snapshots(self, case: str) -> None:
         """All members store a snapshot, and start from it."""
+        applied = [member.node.status().applied_index for member in self.members]
         for member in self.members:
             member.node.admin.take_snapshot()
-        await asyncio.sleep(0.01)
-        for member in self.members:
-            status = member.node.status()
-            assert status.log.snapshot_index == status.applied_index, case
+        await asyncio.sleep(0.01)  # A timer may add an entry meanwhile.
+        assert [member.node.status().log.snapshot_index for member in self.members] == applied, case
         await self.stack.aclose()
         await self.start()
 

@@ -2,6 +2,7 @@
 
 import importlib
 import os
+import re
 import runpy
 import shutil
 import subprocess
@@ -343,7 +344,8 @@ def test_a_stored_value_cannot_pass_to_another_member_of_an_enum(
 def test_a_state_with_its_own_snapshots_gets_releases(tmp_path: Path) -> None:
     project = Project(tmp_path / "store")
     methods = "def snapshot(self): return b''\n    def restore(self, data): ..."
-    for change in {"Shop(Struct)": "Shop", "# more": methods}, {"items": "things"}:
+    plain = {"Shop(Struct)": "Shop", "items: dict": "def __init__(self): self.items: dict"}
+    for change in plain | {"# more": methods}, {"items": "things"}:
         project.edit(change)
         assert project.run().startswith("made release")
 
@@ -411,7 +413,7 @@ def test_code_that_a_copy_would_run_differently_is_refused(
     project: Project, expression: str, name: str
 ) -> None:
     project.edit({'"tea"': expression})
-    assert f"store/state.py uses {name}" in project.refusal()
+    assert re.search(rf"store/state.py:\d+: .* uses {name}", project.refusal())
 
 
 @pytest.mark.parametrize(
@@ -472,7 +474,7 @@ def test_tables_that_a_copy_builds_alike_are_accepted(project: Project) -> None:
 
 def test_a_state_that_pickles_is_refused(project: Project) -> None:
     project.edit({"class Item": "import pickle\nclass Item", '"tea"': "pickle.dumps(1).hex()"})
-    assert "store/state.py uses pickle" in project.refusal()
+    assert re.search(r"store/state.py:\d+: .* uses pickle", project.refusal())
 
 
 def test_a_helper_that_needs_the_view_is_refused(project: Project) -> None:
@@ -480,7 +482,7 @@ def test_a_helper_that_needs_the_view_is_refused(project: Project) -> None:
     (project.package / "prices.py").write_text(helper)
     user = "from store import prices\ndef price():\n    return prices.Price()\n"
     project.edit({"from datetime": f"{user}from datetime", '"tea"': "price()"})
-    assert "needs wraft.web in store/prices.py" in project.refusal()
+    assert re.search(r"store/prices.py:\d+: .* uses wraft.web", project.refusal())
 
 
 def test_the_state_of_a_library_gets_a_warning_and_no_release(tmp_path: Path) -> None:

@@ -38,6 +38,8 @@ FORMAT: Final = 1
 JOURNAL: Final = "journal.sqlite"
 SOCKET: Final = "control.sock"
 ADDRESSES: Final = "addresses.json"
+DRAFTS: Final = ".wraft-dev"
+"""Where `wraft dev` keeps the data directories of its members, in a folder for each State."""
 APPLYING: Final = "applying"
 FIRST_CORRUPT: Final = "corrupt-first.backup"
 LATEST_CORRUPT: Final = "corrupt-latest.backup"

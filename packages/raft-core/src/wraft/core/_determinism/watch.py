@@ -28,7 +28,7 @@ from wraft.core._state_machine.reach import Author, Variable, class_variables, g
 _CLOCK: Final = "reads the clock, which differs between members. Use context.now"
 _RANDOM: Final = (
     "uses random numbers that differ between members. Use context.random, or for an id, give the "
-    "command the parameter `id: str = NEW_ID`"
+    "command the parameter `id: str = NEW_ID`, from wraft.core"
 )
 _POP: Final = (
     "takes an arbitrary item with set.pop(), which differs between members. Use min(...) and remove"

@@ -10,46 +10,74 @@ from collections.abc import Iterable
 
 from msgspec.structs import replace
 
-from wraft.core._consensus.configuration import Configuration, encode_configuration
-from wraft.core._consensus.log import Restored
+from wraft.core._config import Config
+from wraft.core._consensus.configuration import (
+    Configuration,
+    decode_configuration,
+    encode_configuration,
+)
+from wraft.core._consensus.log import Restored, Snapshot
 from wraft.core._consensus.membership.other_clusters import are_other_apps, wrong_app, wrong_mode
 from wraft.core._journal.startup import append_and_wait, latest_configuration
+from wraft.core._state_machine.releases import releases_of
 from wraft.core._state_machine.sessions import decode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._state_machine.stored import SchemaMismatch
 from wraft.core._state_machine.timeline import Timer
 from wraft.core._state_machine.validation import check_state
 from wraft.core._types import COMMAND, CONFIGURATION, DRAFT, Entry
 from wraft.core._wire.records import Step, encode_record
-from wraft.core.errors import OperationRefused, UnsupportedVersion
+from wraft.core.errors import OperationRefused, UnsupportedVersion, WrongApp
 from wraft.core.interfaces import State, Storage
 
 _log = logging.getLogger("wraft.core")
 
 
-async def open_draft(storage: Storage, restored: Restored, machine: StateMachine) -> None:
+async def open_draft(
+    storage: Storage, restored: Restored, machine: StateMachine, config: Config
+) -> None:
     """Check that the edited code can read a journal, and convert it if it is real.
 
-    :raises WrongApp: it is real, and the cluster has or expects other members
+    :raises WrongApp: it is real, and the cluster has or expects other members, or other code must
+        replay some of its commands
     :raises UnsupportedVersion: the data does not fit the code; nothing was written
     :raises StorageFailed: the storage rejected the conversion
     """
     stored = latest_configuration(restored)
     is_real = bool(stored.members) and not stored.is_draft
-    if is_real and not _is_sole_member(restored, stored):
+    if is_real and not _is_sole_member(restored, stored, config):
         raise wrong_mode("the stored data", is_draft=False)
     snapshot = restored.snapshot
     later = [one for one in restored.entries if snapshot is None or one.index > snapshot.index]
+    if is_real:
+        _require_same_code(snapshot, later, type(machine.state))
     _load(machine, None if snapshot is None else snapshot.data, later)
     if is_real:
         await _convert(storage, restored, stored)
         _log.warning("the data of member %s is a draft from now on", restored.node_id)
 
 
-def _is_sole_member(restored: Restored, stored: Configuration) -> bool:
+def _is_sole_member(restored: Restored, stored: Configuration, config: Config) -> bool:
     """A lossy storage may have lost the entry that added the others (``amnesia.on_start``)."""
     last_index = restored.base_index + len(restored.entries)
     is_latest = restored.incarnation.configuration_index <= last_index
-    return is_latest and stored.members == {restored.node_id} and not stored.awaits_voters
+    expects_others = stored.awaits_voters and (stored.target_size or config.target_size) > 2
+    return is_latest and stored.members == {restored.node_id} and not expects_others
+
+
+def _require_same_code(snapshot: Snapshot | None, later: Iterable[Entry], kind: type) -> None:
+    """A draft replays commands with its own code, which must not change what real ones did."""
+    release = None if snapshot is None else snapshot.configuration.release
+    for entry in later:
+        if entry.kind == CONFIGURATION:
+            release = decode_configuration(entry.data).release
+        elif entry.kind == COMMAND and release not in (None, releases_of(kind).own):
+            raise WrongApp(
+                "the stored data is real, and its latest commands are not in a snapshot, so the "
+                "edited State could change their effect. Nothing was changed. First start it "
+                "without draft=True or --draft, with the earlier code or its release, and stop it "
+                "cleanly"
+            )
 
 
 def _load(machine: StateMachine, snapshot: bytes | None, later: Iterable[Entry] = ()) -> None:
@@ -67,7 +95,7 @@ def _load(machine: StateMachine, snapshot: bytes | None, later: Iterable[Entry] 
                 programs.decode_batch(decode_session_commands(entry.data))
     except UnsupportedVersion as error:
         reason = str(error.__cause__ or error).removesuffix(". The stored data is unchanged")
-        advice = "" if "Undo the edit" in reason else ". Undo the edit"
+        advice = "" if isinstance(error.__cause__, SchemaMismatch) else ". Undo the edit"
         raise UnsupportedVersion(
             f"{what} no longer fits {type(machine.state).__name__}: {reason}{advice}. Nothing is "
             "lost. To start again without the data, delete the draft's storage"

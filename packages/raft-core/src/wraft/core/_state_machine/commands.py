@@ -38,7 +38,7 @@ from wraft.core._state_machine.annotations import IMPORT_ADVICE, is_pydantic
 from wraft.core._state_machine.copying import copy_of
 from wraft.core._state_machine.equality import find_difference
 from wraft.core._state_machine.parts import is_hashable
-from wraft.core._state_machine.problems import Problem, invalid_state, type_problems
+from wraft.core._state_machine.problems import Problem, classes_in, invalid_state, type_problems
 from wraft.core._state_machine.sources import remember_sources
 from wraft.core._state_machine.values import is_exact_number
 from wraft.core._wire.decoding import MsgpackDecoder
@@ -258,8 +258,7 @@ class Method:
     @cached_property
     def _hints(self) -> dict[str, Any]:
         """Resolved lazily, because an annotation may name a class defined later in its module."""
-        owner = {self._owner.__name__: self._owner}
-        return get_type_hints(self.function, localns=owner, include_extras=True)
+        return get_type_hints(self.function, localns=classes_in(self._owner), include_extras=True)
 
     def problems(self) -> Iterator[Problem]:
         """Yield everything that is wrong with the method's signature."""
@@ -280,7 +279,7 @@ class Method:
             if one.kind in (one.POSITIONAL_OR_KEYWORD, one.KEYWORD_ONLY):
                 names.append(one.name)
             else:
-                yield f"cannot take {one}: each argument is sent by its name"
+                yield f"cannot take {one}: each argument is sent by its name. Take a list or a dict"
         try:
             hints = self._hints
         except NameError as error:

@@ -147,7 +147,7 @@ def find_difference(
         if is_mutable(kind) and (place := _find_seen(column.ones, seen)) is not None:
             if unshared:
                 return Difference(
-                    f"{column.name(place)} is stored in two places, but two separate objects",
+                    f"{column.name(place)} is stored in two places, which become two objects",
                     "Store a copy or a key in one of them, or make the class frozen",
                 )
             column = _without_repeats(column, compared)

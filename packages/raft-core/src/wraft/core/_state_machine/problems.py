@@ -4,7 +4,7 @@ import ast
 import sys
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
-from inspect import getsourcefile, getsourcelines
+from inspect import get_annotations, getsourcefile, getsourcelines
 from typing import Any, Final, NamedTuple, get_args, get_origin, get_type_hints, is_typeddict
 
 from msgspec import inspect
@@ -81,8 +81,8 @@ def _line_defining(name: str, lines: list[str]) -> int | None:
     """Return the offset of a name's last definition in the source of a class."""
     is_indented = lines[0][0].isspace()
     tree = ast.parse("if True:\n" * is_indented + "".join(lines))
-    definition = next(one for one in ast.walk(tree) if isinstance(one, ast.ClassDef))
-    for node in reversed(definition.body):
+    classes = (one.body for one in ast.walk(tree) if isinstance(one, ast.ClassDef))
+    for node in reversed(next(classes, [])):
         match node:
             case (
                 ast.AnnAssign(target=ast.Name(id=defined))
@@ -131,22 +131,46 @@ def _opaque_parts(hint: Any, owner: type, name: str, subject: str) -> Iterator[P
 
 def _field_problems(record: type) -> Iterator[Problem]:
     """Yield the problems of the fields, except those that come from other classes."""
-    try:
-        hints = _fields_of(record)
-    except NameError as error:
-        yield Problem(record, "", _undecodable(f"a field of {record.__name__}", error))
-        return
-    for name, hint in hints.items():
-        subject = f"{record.__name__}.{name}"
-        if (failure := _error_of(hint)) is None:
+    for name, hint in field_hints(record).items():
+        subject = f"{record.__name__}.{name}" if name else f"a field of {record.__name__}"
+        if isinstance(hint, NameError):
+            yield Problem(record, name, _undecodable(subject, hint))
+        elif (error := _error_of(hint)) is None:
             yield from _opaque_parts(hint, record, name, subject)
         elif not any(map(_error_of, _records_in(hint))):
-            yield Problem(record, name, _undecodable(subject, failure))
+            yield Problem(record, name, _undecodable(subject, error))
 
 
-def _fields_of(record: type) -> dict[str, Any]:
-    hints = get_type_hints(record, include_extras=True)
+def field_hints(record: type) -> dict[str, Any]:
+    """Return the annotation of each field, or the ``NameError`` from resolving it."""
+    hints: dict[str, Any] = {}
+    for base in reversed(record.__mro__):
+        try:
+            annotations = get_annotations(base)
+        except NameError as error:  # Since Python 3.14, one undefined name hides them all.
+            hints[""] = error
+            continue
+        for name, annotation in annotations.items():
+            alone = type(
+                "", (), {"__module__": base.__module__, "__annotations__": {"": annotation}}
+            )
+            try:
+                hints[name] = get_type_hints(alone, None, classes_in(base), include_extras=True)[""]
+            except NameError as error:
+                hints[name] = error
     return {name: hint for name, hint in hints.items() if "ClassVar" not in str(hint)}
+
+
+def classes_in(owner: type) -> dict[str, Any]:
+    """Return what a class's annotations can name besides globals: it, and the classes within it."""
+    nested = {name: value for name, value in vars(owner).items() if isinstance(value, type)}
+    parameters = {one.__name__: one for one in getattr(owner, "__type_params__", ())}
+    return {owner.__name__: owner, **nested, **parameters}
+
+
+def is_storable(hint: Any) -> bool:
+    """Whether ``type_problems`` finds nothing in this annotation."""
+    return not isinstance(hint, NameError) and not any(type_problems(hint, object, "", ""))
 
 
 def _records_in(hint: Any) -> list[type]:
@@ -158,8 +182,7 @@ def _records_in(hint: Any) -> list[type]:
         kind = get_origin(one) or one
         if isinstance(kind, type) and kind not in records and _is_record(kind):
             records.append(kind)
-            with suppress(NameError):
-                hints += _fields_of(kind).values()
+            hints += field_hints(kind).values()
     return records
 
 

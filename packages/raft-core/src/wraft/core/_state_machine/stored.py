@@ -8,6 +8,7 @@ Data that re-encodes to the same bytes has no such fields. This is the usual cas
 comparison with the type.
 """
 
+import logging
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import cache
@@ -38,6 +39,7 @@ from wraft.core._wire.decoding import (
 
 T = TypeVar("T")
 
+_log = logging.getLogger("wraft.core")
 _encode: Final = msgspec.msgpack.Encoder().encode
 _decode_tag: Final = MsgpackDecoder(Any).decode
 
@@ -195,7 +197,9 @@ class StateDecoder:
         if self._is_draft and self._migrate is not None and written_by >= self._version:
             with suppress(SchemaMismatch):
                 return self._decode_version(data, written_by, pace)
-            written_by = self._version - 1
+            state = self._decode_version(data, self._version - 1, pace)
+            _warn_of_draft_migration(self._name)
+            return state
         return self._decode_version(data, written_by, pace)
 
     def _decode_version(self, data: bytes, written_by: int, pace: Pace) -> Any:
@@ -236,9 +240,12 @@ class StateDecoder:
             except MemoryError:
                 raise  # Other members may succeed.
             except Exception as error:
+                hint = "It must be a static method"
+                if self._is_draft and not isinstance(error, TypeError):
+                    hint = "Remove any step that has already converted the data"
                 raise SchemaMismatch(
                     f"{self._name}.migrate(data, {written_by}) has raised {error!r}: correct it. "
-                    "It must be a static method. The stored data is unchanged"
+                    f"{hint}. The stored data is unchanged"
                 ) from error
             if stored is None:
                 raise SchemaMismatch(f"{self._name}.migrate must return the data")
@@ -246,18 +253,22 @@ class StateDecoder:
         if written_by < self._version or self._is_draft:
             found = [one for one in found if one.is_unknown or one.is_required]
         if found:
-            only_new = not any(one.is_unknown or one.is_required for one in found)
+            only_new = not any(
+                one.is_unknown or (one.is_required and not self._is_draft) for one in found
+            )
             raise self.mismatch(_name(found), written_by, only_new=only_new)
         return stored
 
     def mismatch(self, error: str, written_by: int, *, only_new: bool = False) -> SchemaMismatch:
         """Return the exception for this mismatch, with advice on how to fix it.
 
-        :param only_new: the data lacks only fields that have defaults
+        :param only_new: the data only lacks fields, which have defaults unless this is a draft
         """
         new_version = "make a new release with `wraft release`"
         migrate = f"convert the data of version {written_by} in `{self._name}.migrate`"
-        if self._is_draft:
+        if self._is_draft and only_new:
+            advice = "Give it a default"
+        elif self._is_draft:
             advice = f"Undo the edit, or convert the data in `{self._name}.migrate`"
         elif written_by > self._version:
             advice = f"Version {written_by} of the state wrote it: update this program"
@@ -268,6 +279,15 @@ class StateDecoder:
         else:
             advice = f"Undo the change, or {new_version} and {migrate}"
         return SchemaMismatch(f"{error}. {advice}. The stored data is unchanged")
+
+
+@cache
+def _warn_of_draft_migration(name: str) -> None:
+    _log.warning(
+        "%s.migrate has converted the draft's data. Remove that step now, or it will run again "
+        "the next time that the data does not fit",
+        name,
+    )
 
 
 def _restore_ints(value: Any, stored: Any, pace: Pace) -> Any:

@@ -22,11 +22,18 @@ from wraft.core._state_machine.cycles import encode
 from wraft.core._state_machine.equality import differing_fields, find_difference
 from wraft.core._state_machine.introspection import serializer_of
 from wraft.core._state_machine.parts import field_names
-from wraft.core._state_machine.problems import Problem, invalid_state, type_problems
+from wraft.core._state_machine.problems import (
+    Problem,
+    field_hints,
+    invalid_state,
+    is_storable,
+    type_problems,
+)
 from wraft.core._state_machine.reach import class_variables
 from wraft.core._state_machine.releases import releases_of
 from wraft.core._state_machine.sources import sources_of
 from wraft.core._state_machine.values import is_exact_number
+from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core.errors import InvalidState
 from wraft.core.interfaces import SnapshotState, State
 
@@ -49,7 +56,7 @@ def check_state(state: State, *, is_draft: bool = False, may_have_data: bool = F
     """
     kind = type(state)
     problems = list(_declaration_problems(state))
-    if not _field_problems(kind) and not isinstance(state, SnapshotState):
+    if _is_record(kind) and not isinstance(state, SnapshotState):
         problems += _value_problems(state, may_have_data=may_have_data)
     if not (is_draft or releases_of(kind).is_draft):
         problems += _release_problems(kind)
@@ -224,13 +231,14 @@ def _is_constant(owner: type, name: str) -> bool:
 
 def _value_problems(state: State, *, may_have_data: bool) -> Iterator[Problem]:
     kind = type(state)
-    if not _is_record(kind):
+    if _field_problems(kind):
+        yield from _wrong_values(state)
         return
     try:
         serializer_of(state)
     except InvalidState as error:
         field = re.match(rf"{kind.__name__}\.(\w+)", str(error))
-        yield Problem(kind, field[1] if field else "", str(error))
+        yield from [*_wrong_values(state)] or [Problem(kind, field[1] if field else "", str(error))]
     with suppress(TypeError):  # Its constructor needs arguments.
         for name in differing_fields(kind() if may_have_data else state, kind()):
             yield Problem(
@@ -240,6 +248,21 @@ def _value_problems(state: State, *, may_have_data: bool) -> Iterator[Problem]:
                 "members must start from the same data. Create a new State for each start, and "
                 "give it its first data through constant defaults or a command",
             )
+
+
+def _wrong_values(state: State) -> Iterator[Problem]:
+    """Yield each field whose value does not have the type of its annotation."""
+    kind = type(state)
+    for name, hint in field_hints(kind).items():
+        value = getattr(state, name, msgspec.UNSET)
+        if value is msgspec.UNSET or type(value) in _MISPLACED_DEFAULTS or not is_storable(hint):
+            continue
+        try:
+            MsgpackDecoder(hint).decode(encode(value))
+        except (TypeError, ValueError, OverflowError) as error:
+            remedy = "add `| None` to its annotation" if value is None else "correct its default"
+            message = f"{kind.__name__}.{name} cannot be saved ({error}): {remedy}"
+            yield Problem(kind, name, message)
 
 
 # --- methods --------------------------------------------------------------------------------------
@@ -343,7 +366,9 @@ _RELEASE_RULES: Final = {
 @cache
 def _release_problems(kind: type) -> list[Problem]:
     code = releases_of(kind).code
-    return [] if code is None else list(release_problems(kind, code))
+    if code is None or "<locals>" in kind.__qualname__:  # Its code would be the whole function.
+        return []
+    return list(release_problems(kind, code))
 
 
 def release_problems(kind: type, code: Code) -> Iterator[Problem]:
@@ -359,8 +384,8 @@ def release_problems(kind: type, code: Code) -> Iterator[Problem]:
     except TypeError as error:
         message = f"{never} a release calls {kind.__name__}() ({error}). Give it a default"
         yield Problem(kind, "__init__", message)
-    except ValueError:
-        pass  # It has no signature.
+    except (NameError, ValueError):
+        pass  # It has no signature, or an annotation that is reported elsewhere.
 
 
 def _place_in_source(kind: type, path: str, pattern: str) -> str:

@@ -1,9 +1,11 @@
 """`wraft init`, `members`, `transfer` and `snapshot`: administration of a running cluster."""
 
 import time
+from math import inf
 from typing import Final
 
 import click
+from click.core import ParameterSource
 from msgspec.structs import asdict
 
 from wraft.cli.unstable.options import option
@@ -27,7 +29,7 @@ from wraft.node._service.control_socket import LocalConnector
 CHANGE_TIMEOUT: Final = 60.0
 """The default `--timeout` of commands that change the cluster, in seconds."""
 START_TIMEOUT: Final = 10.0
-"""Seconds that a member on this machine may take to start. One that needs longer has crashed."""
+"""Seconds that a member on this machine gets to start by default, before it counts as crashed."""
 _POLL_INTERVAL: Final = 0.1
 
 
@@ -46,14 +48,19 @@ def init(options: Options, *, alone: bool) -> None:
     With a key from `wraft new --kept`, the keepers become the voters immediately. Never put this
     command in a startup script.
     """
-    cluster = _request_init(find_member(options, takes_token=False), options.timeout, alone=alone)
+    member = find_member(options, takes_token=False)
+    is_default = (
+        click.get_current_context().get_parameter_source("timeout") is ParameterSource.DEFAULT
+    )
+    to_start = START_TIMEOUT if is_default and isinstance(member, LocalConnector) else inf
+    cluster = _request_init(member, options.timeout, to_start, alone=alone)
     write_result(options, f"Initialized the cluster {cluster}.", cluster=cluster)
 
 
-def _request_init(member: Connector, seconds: float, *, alone: bool) -> str:
+def _request_init(member: Connector, seconds: float, to_start: float, *, alone: bool) -> str:
     """Retry while the member is still starting. A request that was sent is never retried."""
     end = time.monotonic() + seconds
-    give_up = time.monotonic() + START_TIMEOUT if isinstance(member, LocalConnector) else end
+    give_up = time.monotonic() + to_start
     while True:
         try:
             return call_member(member, Init(seconds, alone))
@@ -62,7 +69,9 @@ def _request_init(member: Connector, seconds: float, *, alone: bool) -> str:
             if error.code != ExitCode.NOT_RUNNING or seconds <= 0:
                 raise
             if time.monotonic() >= give_up:
-                message = f"{error}. If you have started it, it has exited: see its log"
+                message = (
+                    f"{error}. If you have started it, see its log, or wait longer with --timeout"
+                )
                 raise RequestFailed(error.code, error.error, message) from error
         time.sleep(_POLL_INTERVAL)
 

@@ -9,7 +9,9 @@ from pathlib import Path
 import click
 
 from wraft.cli.unstable.options import option
+from wraft.core import State
 from wraft.core.recovery import restore_backup
+from wraft.core.unstable import releases_of
 from wraft.node._cli.force_new_cluster import (
     AWAITS_VOTERS,
     REPLACE_COPIES_FIRST,
@@ -53,7 +55,7 @@ def backup(options: Options, file: Path) -> None:
 @option("--name NAME", "the new member's name, as for `wraft run`", type=member_name)
 @option(
     "--promote STATE",
-    "turn a draft's backup into real data, with this State's code as its release. The draft's "
+    "turn a draft's backup into real data, under this released State. The draft's "
     "tokens are not kept",
 )
 @data_option
@@ -66,7 +68,7 @@ def restore(
     path = data_directory(options)
     saved = BackupFile.read(file)
     node_id = new_member_id(name or default_name(path))
-    state = None if promote is None else load_state(promote)
+    state = None if promote is None else _load_released(promote)
     reference = saved.state if state is None else reference_of(state)
     identity = Identity(node_id=node_id, cluster_name="restored", state=reference)
     logging.getLogger("wraft.core").addHandler(logging.NullHandler())  # It warns of a recovery.
@@ -97,3 +99,10 @@ def restore(
         text += "\nIt is still a draft, so its members need --draft. For real data, use --promote."
     text += f"\n{AWAITS_VOTERS}" if new.awaits_voters else ""
     write_result(options, text, member=node_id, state=reference, created=saved.created)
+
+
+def _load_released(name: str) -> State:
+    state = load_state(name)
+    if not releases_of(type(state)).is_released:
+        raise NodeError(f"{name} has unreleased changes: run `wraft release {name}` first")
+    return state

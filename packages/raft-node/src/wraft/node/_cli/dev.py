@@ -3,7 +3,7 @@
 import asyncio
 import socket
 import sys
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from importlib.util import cache_from_source
 from pathlib import Path
@@ -15,11 +15,11 @@ from wraft.cli.unstable.options import Command, option
 from wraft.cli.unstable.watching import stop_on_signals, watch_files
 from wraft.core.unstable import RELEASES
 from wraft.node._cli.subcommand import write_line
+from wraft.node._data_directory import DRAFTS
 from wraft.node._errors import UnknownState
 from wraft.node._member.state_loader import locate_state
 from wraft.node._process import draft_cluster
 
-DRAFTS: Final = Path(".wraft-dev")
 _STOP_TIMEOUT: Final = 10.0
 """Seconds after which members that have not stopped are killed, as in an endless loop."""
 
@@ -46,14 +46,15 @@ def dev(name: str, port: int) -> None:
 
 
 async def _run_and_watch(reference: str, folder: Path, port: int) -> None:
-    directory = DRAFTS / reference.replace(":", ".")
+    directory = Path(DRAFTS, reference.replace(":", "."))
     # With -P, a file such as queue.py in the current directory cannot hide one of our imports.
     command = [sys.executable, "-P", "-u", "-m", draft_cluster.__name__]
     command += [reference, str(directory), str(port)]
-    members: asyncio.subprocess.Process | None = None
+    stop, restart = stop_on_signals(), asyncio.Event()
+    members: asyncio.Task[bool] | None = None
     has_run = False
     try:
-        async for paths in watch_files(folder, stop_on_signals()):
+        async for paths in watch_files(folder, stop):
             sources = sorted(
                 one for one in paths if one.suffix == ".py" and RELEASES not in one.parts
             )
@@ -61,12 +62,15 @@ async def _run_and_watch(reference: str, folder: Path, port: int) -> None:
                 if not sources:
                     continue
                 write_line(f"\n{sources[0].name} has changed: restarting")
-                has_run |= await _stop(members)
+                restart.set()
+                has_run |= await members
+                restart.clear()
             _delete_bytecode(sources)
-            members = await asyncio.create_subprocess_exec(*command, *["--again"] * has_run)
+            members = asyncio.create_task(_run([*command, *["--again"] * has_run], restart))
     finally:
+        restart.set()
         if members is not None:
-            await _stop(members)
+            await members
 
 
 def _delete_bytecode(sources: Iterable[Path]) -> None:
@@ -76,14 +80,18 @@ def _delete_bytecode(sources: Iterable[Path]) -> None:
             Path(cache_from_source(str(source))).unlink()
 
 
-async def _stop(members: asyncio.subprocess.Process) -> bool:
-    """Return whether they were running, and have stopped cleanly."""
+async def _run(command: Sequence[str], until: asyncio.Event) -> bool:
+    """Run the members' process until the event is set. Return whether it has ended cleanly."""
+    process = await asyncio.create_subprocess_exec(*command)
+    exited, requested = asyncio.create_task(process.wait()), asyncio.create_task(until.wait())
+    await asyncio.wait((exited, requested), return_when=asyncio.FIRST_COMPLETED)
+    requested.cancel()
+    if exited.done() and exited.result():
+        write_line("\nThe members are not running. They will start when you save the file again.")
     with suppress(ProcessLookupError):
-        members.terminate()
-    try:
-        return await asyncio.wait_for(members.wait(), _STOP_TIMEOUT) == 0
-    except TimeoutError:
+        process.terminate()
+    await asyncio.wait((exited,), timeout=_STOP_TIMEOUT)
+    if not exited.done():
         write_line("The members did not stop, so they were killed, and will replay their log.")
-        members.kill()
-        await members.wait()
-        return False
+        process.kill()
+    return await exited == 0

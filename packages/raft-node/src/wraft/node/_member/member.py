@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import logging
 import os
-import socket
 import time
 from collections.abc import Callable, Sequence
 from contextlib import AsyncExitStack, ExitStack
@@ -250,7 +249,7 @@ class Member(Generic[S_co]):
                 self._metrics.observe(self.node)
             self.tokens = Tokens(self.node)
             control = None
-            if directory is not None and hasattr(socket, "AF_UNIX"):
+            if directory is not None and hasattr(asyncio, "start_unix_server"):
                 control = ControlServer(directory.path, self.client_server)
                 # After the node, which completes the pending proposals when it stops.
                 stack.push_async_callback(control.close, REQUEST_GRACE)

@@ -34,10 +34,9 @@ def load_state(name: str) -> State:
         with importing_state(reference):
             factory = resolve_name(reference)
     except Exception as error:  # Importing runs the user's code, which can raise anything.
-        raise UnknownState(
-            f"{reference} cannot be imported from the current directory or an installed package: "
-            f"{_describe(error)}"
-        ) from error
+        is_missing = isinstance(error, ModuleNotFoundError)
+        where = " from the current directory or an installed package" if is_missing else ""
+        raise UnknownState(f"{reference} cannot be imported{where}: {_describe(error)}") from error
     if not callable(factory):
         raise UnknownState(f"{reference} is not a class or function that returns a State")
     try:

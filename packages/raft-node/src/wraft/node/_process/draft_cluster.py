@@ -67,6 +67,10 @@ async def run_draft(reference: str, directory: Path, port: int, *, is_restart: b
             click.echo(f"{kind.__name__} is running again." if is_restart else greeting)
         while not stop.is_set():
             await _wait(stop, parent, _POLL_INTERVAL)
+            if not token.exists():
+                for node in nodes:
+                    node.halt(Stopped("its data was deleted"))
+                raise NodeError(f"The data in {directory} was deleted.")
 
 
 def _make_members(reference: str, directory: Path, port: int) -> list[Member[Any]]:
@@ -188,8 +192,8 @@ def _main(reference: str, directory: str, port: str, *flags: str) -> None:
         asyncio.run(run_draft(reference, Path(directory), int(port), is_restart=bool(flags)))
     except (NodeError, RaftError, OSError) as error:
         where = f", which is {directory}" if isinstance(error, UnsupportedVersion) else ""
-        sys.exit(f"{error}{where}\n\nThe members will start when you save the file again.")
-    except KeyboardInterrupt:  # It came during the import.
+        sys.exit(f"{error}{where}")
+    except KeyboardInterrupt:  # During the import, or from quitting the debugger.
         sys.exit(130)
 
 

@@ -15,7 +15,7 @@ from math import inf
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from wraft.node._data_directory import SOCKET, read_identity
+from wraft.node._data_directory import DRAFTS, SOCKET, read_identity
 from wraft.node._errors import DataDirectoryRefused
 from wraft.node._service.rights import ALL_RIGHTS, Caller
 
@@ -106,6 +106,8 @@ def _describe_missing_member(directory: Path, error: OSError) -> str:
     """Explain why the control socket of a data directory cannot be reached."""
     if isinstance(error, PermissionError):
         return f"the member in {directory} belongs to another user: {error.strerror}"
+    if DRAFTS in directory.parts:
+        return f"the member in {directory} is not running: start `wraft dev`, or see its output"
     if read_identity(directory) is None:
         return f"{directory} has no member yet: `wraft run --data {directory}` creates one"
     return f"the member in {directory} is not running: `wraft run --data {directory}` starts it"

@@ -9,8 +9,6 @@ from typing import Any, Final, TypeAlias
 import msgspec
 
 from wraft.core import Call, Context
-from wraft.core._releasing import ReleaseError
-from wraft.core._releasing.release import check_releasable
 from wraft.core._state_machine import validation
 from wraft.core._state_machine.digest import digest_of
 from wraft.core._state_machine.equality import difference
@@ -200,6 +198,10 @@ class StateConformance:
     # --- releases ---------------------------------------------------------------------------------
 
     def test_the_state_can_be_released(self) -> None:
+        # A page has no code for making releases, but can run the other suites.
+        from wraft.core._releasing import ReleaseError  # noqa: PLC0415
+        from wraft.core._releasing.release import check_releasable  # noqa: PLC0415
+
         self._types()
         try:
             check_releasable(type(self.make()))

@@ -89,8 +89,8 @@ def wrong_mode(what: str, *, is_draft: bool) -> WrongApp:
             "backup of it: see docs/how_to/drafts.md"
         )
     return WrongApp(
-        f"{what} is real and not only this member's, so it cannot become a draft, and nothing was "
-        "changed. Remove draft=True or --draft, or give the draft its own storage and cluster key"
+        f"{what} is real, and has or expects other members, so it cannot become a draft. Nothing "
+        "was changed. Remove draft=True or --draft, or give the draft its own storage and key"
     )
 
 
