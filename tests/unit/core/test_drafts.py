@@ -352,3 +352,10 @@ async def test_nondeterminism_is_logged_with_its_line(caplog: pytest.LogCaptureF
     (error,) = [one.getMessage() for one in caplog.records if one.levelno >= logging.ERROR]
     assert error.startswith(f"{__file__}:")
     assert "Use context.random" in error
+
+
+async def test_a_large_draft_says_once_why_it_is_slow(caplog: pytest.LogCaptureFixture) -> None:
+    async with Node(Board()) as node:
+        for _ in range(4):
+            await node.propose(Board.add("x" * 100_000))
+    assert caplog.text.count("slow in a draft") == 1

@@ -5,10 +5,11 @@
 - The *mirror* repeats them too, and is the only copy that the user's code may hold (``mirror``).
 """
 
+import logging
 from collections.abc import Callable, Collection
 from contextlib import suppress
 from copy import deepcopy
-from functools import partial
+from functools import cache, partial
 from typing import Any, Final
 
 import msgspec
@@ -48,7 +49,11 @@ from wraft.core.errors import (
 )
 from wraft.core.interfaces import ComparedState, ForcedState, SizedState, SnapshotState, State
 
+_log = logging.getLogger("wraft.core")
 _encode: Final = msgspec.msgpack.Encoder().encode
+
+_LARGE_DRAFT_BYTES: Final = 256 * 1024
+"""Saving a nested state of this size takes about 10 ms."""
 
 
 class RollbackFailed(Exception):
@@ -168,7 +173,7 @@ class Program:
         """Check after every command, because all members must fail the same ones."""
         result = apply(command, context)
         try:
-            self.serializer.save()
+            size = len(self.serializer.save())
         except MemoryError:
             raise
         except Exception as error:  # The user's code or values.
@@ -180,6 +185,8 @@ class Program:
                 f"{type(command).__name__} was rolled back, because the state could not be "
                 f"stored afterwards: {reason}"
             ) from error
+        if size > _LARGE_DRAFT_BYTES:
+            _warn_of_large_draft(type(self.state))
         return result
 
     def _encode_timer(self, timer: tuple[float, Any, bool]) -> Timer:
@@ -327,6 +334,15 @@ class Program:
         if isinstance(self._rollback, SpareCopy):
             # If a command was not deterministic, the spare has other values too.
             self._rollback.record_change()
+
+
+@cache
+def _warn_of_large_draft(kind: type) -> None:
+    _log.warning(
+        "%s is now so large that commands are slow in a draft, which encodes all of it after each "
+        "one. To measure speed, pass draft=False",
+        kind.__name__,
+    )
 
 
 def _without_result(reason: str) -> Outcome:
