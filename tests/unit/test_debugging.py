@@ -1,6 +1,7 @@
 """In drafts and tests, a command's output and breakpoints occur once on each member."""
 
 import logging
+import signal
 import sys
 from bdb import BdbQuit
 from pathlib import Path
@@ -101,15 +102,18 @@ async def test_a_real_member_mutes_nothing_and_calls_an_observer_once(output: Ou
     assert (output.counts(), observed) == ({3}, [Noisy.add(1)])
 
 
-def test_quitting_the_debugger_interrupts_instead_of_failing_the_command(
+def test_quitting_the_debugger_completes_the_command_and_acts_like_ctrl_c(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     def leave() -> None:
         raise BdbQuit
 
+    signals: list[int] = []
     monkeypatch.setattr(sys, "breakpointhook", leave)
-    with pytest.raises(KeyboardInterrupt):
-        Replica(Noisy()).propose(Noisy.add(1))
+    monkeypatch.setattr(signal, "raise_signal", signals.append)
+    noisy = Replica(Noisy())
+    noisy.propose(Noisy.add(1))
+    assert (noisy.state.total, signals) == (1, [signal.SIGINT])
 
 
 def test_other_threads_are_not_muted(capsys: pytest.CaptureFixture[str]) -> None:

@@ -99,7 +99,7 @@ def watch_applying(directory: Path, *, logs: bool = True) -> Iterator[memoryview
     :param directory: a data directory that this process has locked
     :param logs: False if commands may wait in a debugger
     """
-    if index := _read(directory)[0]:
+    if logs and (index := _read(directory)[0]):
         _report(index, directory, "the previous process exited while applying entry %d: retrying")
     with ExitStack() as stack:
         try:

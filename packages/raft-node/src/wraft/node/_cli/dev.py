@@ -66,7 +66,7 @@ async def _run_and_watch(reference: str, folder: Path, port: int) -> None:
                 has_run |= await members
                 restart.clear()
             _delete_bytecode(sources)
-            members = asyncio.create_task(_run([*command, *["--again"] * has_run], restart))
+            members = asyncio.create_task(_run([*command, *["--again"] * has_run], restart, stop))
     finally:
         restart.set()
         if members is not None:
@@ -80,13 +80,16 @@ def _delete_bytecode(sources: Iterable[Path]) -> None:
             Path(cache_from_source(str(source))).unlink()
 
 
-async def _run(command: Sequence[str], until: asyncio.Event) -> bool:
-    """Run the members' process until the event is set. Return whether it has ended cleanly."""
+async def _run(command: Sequence[str], until: asyncio.Event, stop: asyncio.Event) -> bool:
+    """Run the members' process until an event is set. Return whether it has ended cleanly.
+
+    :param stop: set by Ctrl-C, which reaches that process too
+    """
     process = await asyncio.create_subprocess_exec(*command)
     exited, requested = asyncio.create_task(process.wait()), asyncio.create_task(until.wait())
     await asyncio.wait((exited, requested), return_when=asyncio.FIRST_COMPLETED)
     requested.cancel()
-    if exited.done() and exited.result():
+    if exited.done() and not stop.is_set():
         write_line("\nThe members are not running. They will start when you save the file again.")
     with suppress(ProcessLookupError):
         process.terminate()

@@ -193,7 +193,7 @@ def _main(reference: str, directory: str, port: str, *flags: str) -> None:
     except (NodeError, RaftError, OSError) as error:
         where = f", which is {directory}" if isinstance(error, UnsupportedVersion) else ""
         sys.exit(f"{error}{where}")
-    except KeyboardInterrupt:  # During the import, or from quitting the debugger.
+    except KeyboardInterrupt:  # It came during the import.
         sys.exit(130)
 
 
