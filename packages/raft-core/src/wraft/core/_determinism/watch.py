@@ -47,8 +47,9 @@ _FORBIDDEN: Final = {
 """C functions. ``uuid`` and ``secrets`` ultimately call ``urandom``."""
 
 _ZONE: Final = (
-    "uses this device's time zone, which differs between members. Store context.now and convert "
-    "it in the view, or name a zone: datetime.fromtimestamp(context.now, UTC)"
+    "uses this device's time zone, which differs between members. Name a zone: use "
+    "datetime.fromtimestamp(context.now, UTC), followed by .date() for a date. Give the datetimes "
+    "that you compare it with, including arguments, tzinfo=UTC too"
 )
 _ZONE_RULES: Final = (
     "uses this machine's time zone database, which differs between members. Pin tzdata in your "
