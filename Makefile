@@ -21,8 +21,8 @@ IN_BROWSERS := tests/browser tests/deploy
 ON_HOSTS := tests/headless/hosts
 # Chromium lowers the priority of hidden pages, so tests that ran alongside would starve them.
 ALONE := tests/browser/cluster/test_hidden_window.py
-# Tests that ran alongside would make this one's snapshots outlast the election timeout.
-AT_THE_QUOTA := tests/headless/test_quota.py::test_snapshots_at_the_quota_cause_no_election
+# Tests that ran alongside would make the snapshots in these outlast the election timeout.
+AT_THE_QUOTA := tests/headless/test_quota.py
 # Even `make -n` executes a line that mentions $(MAKE), which would run the tests on that line.
 SUBMAKE := $(MAKE)
 # An event loop can swallow pytest-timeout's exception, in which case faulthandler kills the worker.
@@ -155,7 +155,7 @@ nightly: python npm browser relays hosts servers ## run the nightly tests and ne
 	echo "== Running the nightly tests that need no browser, and property tests with new examples"; \
 	$(PYTEST) -m "(nightly or hypothesis) and not browser" -n $(WORKERS) --deselect $(AT_THE_QUOTA) \
 	    --hypothesis-profile random --hypothesis-seed $(RUN_SEED) || failed=1; \
-	$(PYTEST) $(AT_THE_QUOTA) || failed=1; \
+	$(PYTEST) $(AT_THE_QUOTA) -m nightly || failed=1; \
 	echo "== Running the nightly tests in real browsers, three at a time"; \
 	$(PYTEST) $(IN_BROWSERS) --ignore $(ALONE) -m "nightly and browser" -n 3 || failed=1; \
 	$(PYTEST) $(ALONE) || failed=1; \

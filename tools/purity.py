@@ -48,7 +48,8 @@ WITH_LOGGING = ("_driver.", "_observability.", "_state_machine.")
 """Pure modules that may log: they call user code, and report its errors."""
 
 WITH_IMPORTS = tuple(
-    f"_state_machine.{name}" for name in ("code", "problems", "releases", "sources")
+    f"_state_machine.{name}"
+    for name in ("code", "problems", "release_rules", "releases", "sources")
 )
 """Pure modules that may find and import code, which is the same in every run."""
 

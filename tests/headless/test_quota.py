@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import signal
 from collections.abc import Iterator
+from contextlib import AsyncExitStack
 from pathlib import Path
 
 import pytest
@@ -67,3 +69,38 @@ async def test_snapshots_at_the_quota_cause_no_election(servers: Cluster) -> Non
             for _ in range(50):
                 await write(0)
     assert [member.status["term"] for member in servers.running] == [term] * 3
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("mebibytes", [25, 62])
+async def test_a_frozen_leader_of_a_large_state_costs_no_call_and_no_lock(
+    servers: Cluster, mebibytes: int
+) -> None:
+    """With the default timeouts and `ttl`. `make nightly` runs this test alone."""
+    await asyncio.to_thread(servers.start_three)
+    leader = await asyncio.to_thread(servers.leader)
+    async with AsyncExitStack() as stack:
+
+        async def connect() -> Keys:
+            client = Client(Coordination, servers.address_of(leader), servers.token)
+            return Keys(await stack.enter_async_context(client))
+
+        programs = [await connect() for _ in range(4)]
+        for first in range(0, mebibytes * 2**20 // 265, 1000):
+            keys = range(first, first + 1000)
+            await asyncio.gather(*(programs[0].put(f"key {key:07}", "x" * 200) for key in keys))
+        locks = [programs[number % 4].lock(f"lock {number}") for number in range(12)]
+        for lock in locks:
+            await lock.acquire()
+        leader = await asyncio.to_thread(servers.leader)
+        leader.signal(signal.SIGSTOP)
+
+        async def call_until_renewed(program: Keys) -> None:
+            """Continue until every lease from before the freeze would have expired."""
+            for _ in range(120):
+                await asyncio.gather(program.put("last", "x"), program.get("key 0000000"))
+                await asyncio.sleep(0.1)
+
+        await asyncio.gather(*map(call_until_renewed, programs))
+        for lock in locks:
+            await lock.release()  # It raises if the lock was lost.

@@ -138,7 +138,7 @@ def test_only_the_latest_withdrawals_are_kept() -> None:
     assert list(state.withdrawn) == ids[1:]
 
 
-def test_a_finished_item_is_gone_and_one_that_failed_returns_to_its_place(store: Store) -> None:
+def test_a_finished_item_is_gone_and_one_that_failed_goes_to_the_end(store: Store) -> None:
     for who in "leaves", "finishes", "dies", "fails":
         claim(store, who, "queue")
     store.propose(Coordination.release("leaves"))
@@ -150,9 +150,10 @@ def test_a_finished_item_is_gone_and_one_that_failed_returns_to_its_place(store:
     store.propose(Coordination.release("fails"))
     store.advance(11)
     assert not store.propose(Coordination.finish("dies"))
-    for value in "cba":
+    for value, attempts in ("a", 1), ("b", 2), ("c", 2):
         claim(store, value, "queue")
-        assert grant_of(store, value).value == value
+        grant = grant_of(store, value)
+        assert (grant.value, grant.attempts) == (value, attempts)
     assert claim(store, "last", "queue") == "waiting"
 
 

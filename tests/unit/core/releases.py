@@ -24,6 +24,10 @@ from wraft.core import Context, Refused, command, query
 from {package}.rules import tidy
 
 
+class NoSuchExpense(Refused):
+    pass
+
+
 class Expense(Struct):
     text: str
     year: int
@@ -51,6 +55,8 @@ class Expenses(Struct):
 
     @query
     def find(self, number: int) -> Expense:
+        if number < 0:
+            raise NoSuchExpense("Check the number.")
         return self.list_{renames}[number]
 
     @staticmethod

@@ -11,6 +11,7 @@ from msgspec.msgpack import decode, encode
 from tests.unit.core.rig import Rig
 from tests.unit.core.support import entry
 from wraft.core import Context, Refused, Role, command
+from wraft.core._state_machine.rollback import RedoLog, SpareCopy
 from wraft.core._state_machine.sessions import SessionCommands, encode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.messages import AppendEntries, Forward, ForwardedProposal
@@ -53,14 +54,27 @@ def test_a_change_before_a_refusal_is_reported_if_nothing_rolls_it_back() -> Non
         refuse(Replica(SeatsWithoutRollback({"A": "ann"})), "B", "A")
 
 
-@pytest.mark.parametrize("kind, count", [(SeatsWithSnapshots, 1), (Seats, 0)])
-def test_slow_rollbacks_log_their_remedy_once(
-    kind: type[Seats], count: int, caplog: pytest.LogCaptureFixture
+@pytest.mark.parametrize("kind", [Seats, SeatsWithSnapshots])
+@pytest.mark.parametrize("interval, warnings", [(1, 1), (5, 0)])
+def test_rollbacks_that_take_much_of_the_time_log_their_remedy_once(
+    kind: Any,
+    interval: int,
+    warnings: int,
+    caplog: pytest.LogCaptureFixture,
+    monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    replica = Replica(kind({"A": "x" * 600_000}), check_seconds=None)
-    for _ in range(2):
-        refuse(replica, "A")
-    assert caplog.text.count("add `rollback = False`") == count
+    def roll_back_slowly(_: object) -> None:
+        rig.now += 0.115
+
+    for rollback in SpareCopy, RedoLog:
+        monkeypatch.setattr(rollback, "roll_back", roll_back_slowly)
+    rig = Rig(state=kind({"A": "ann"}))
+    rig.driver.tick()
+    for _ in range(40):
+        rig.driver.submit(encode(Seats.take(["A"])), 10, lambda _: None)
+        rig.wait(interval)
+    assert rig.machine.sessions.failed_count == 40
+    assert caplog.text.count("add `rollback = False`") == warnings
 
 
 class Slow(Struct):

@@ -9,8 +9,6 @@ from msgspec import Struct
 
 from tests.unit.core.rig import Rig
 from wraft.core import Context, command
-from wraft.core._consensus.effects import PausesMeasured, PeersChanged
-from wraft.core._driver.pauses import Pauses
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.messages import AppendEntries
 
@@ -18,6 +16,7 @@ from wraft.core._wire.messages import AppendEntries
 @dataclass
 class Item:
     tags: set[str]
+    extra: Any = None  # Its depth must then be checked in Python.
 
 
 class Stock(Struct):
@@ -70,9 +69,9 @@ def test_a_large_state_is_checked_in_a_later_turn_than_its_digest(
     assert "cannot be stored" in str(rig.machine.unstorable)
 
 
-def after_slow(step: str, monkeypatch: pytest.MonkeyPatch, size: int = 300_000) -> Rig:
+def after_slow(step: str, monkeypatch: pytest.MonkeyPatch) -> Rig:
     """Return a leader that has needed 0.7 s for this step."""
-    state: Any = Stock(text="x" * size)
+    state: Any = Stock(text="x" * 300_000)
     rig, run = Rig("abc", state=state).lead(), getattr(StateMachine, step)
 
     def run_slowly(*arguments: object) -> object:
@@ -92,40 +91,11 @@ def after_slow(step: str, monkeypatch: pytest.MonkeyPatch, size: int = 300_000) 
 
 @pytest.mark.parametrize("role", ["lead", "follow"])
 @pytest.mark.parametrize("step", ["snapshot", "digest", "restore"])
-@pytest.mark.parametrize("size, waits", [(300_000, True), (100_000, False)])
-def test_members_wait_longer_after_a_slow_pass_unless_the_state_is_small(
-    role: str, step: str, size: int, waits: bool, monkeypatch: pytest.MonkeyPatch
+def test_a_slow_pass_does_not_delay_a_later_failover(
+    role: str, step: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    rig = after_slow(step, monkeypatch, size)
-    monkeypatch.setattr(Pauses, "on_pass", lambda *_: None)
+    rig = after_slow(step, monkeypatch)
     if role == "follow":
         rig.follow_in_next_term("b")
-    rig.wait(4.5)
-    assert (rig.raft.leader is not None) == waits
-    rig.wait(15)
+    rig.wait(2.1 * rig.config.election_timeout)
     assert rig.raft.leader is None
-
-
-@pytest.mark.parametrize("peers, leader", [("bc", "b"), ("c", None)])
-def test_an_allowance_extends_the_wait_only_for_a_connected_leader(
-    peers: str, leader: str | None
-) -> None:
-    rig = Rig("abc").lead()
-    rig.driver.put(PeersChanged(frozenset("bc")))
-    rig.follow_in_next_term("b")
-    rig.driver.put(PeersChanged(frozenset(peers)))
-    rig.driver.put(PausesMeasured(10))
-    rig.wait(5)
-    assert rig.raft.leader == leader
-
-
-def test_the_allowance_follows_a_state_that_grows_and_shrinks_up_to_a_limit() -> None:
-    allowances: list[int] = []
-    pauses = Pauses(allowances.append)
-    pauses.on_slow_entry(3)
-    pauses.on_pass("digest", 0.25, 2**20)
-    pauses.on_pass("snapshot", 0.01, 2**20)
-    pauses.on_slow_entry(3)
-    pauses.on_pass("digest", 60, 2**20)
-    pauses.on_pass("snapshot", 60, 100)
-    assert allowances == [2, 5, 10, 0]

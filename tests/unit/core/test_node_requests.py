@@ -272,9 +272,6 @@ class Client:
     def __init__(self) -> None:
         self.outcomes: list[Outcome] = []
 
-    def on_pause_allowance(self, seconds: int) -> None:
-        pass
-
     def on_release(self, number: int) -> None:
         pass
 

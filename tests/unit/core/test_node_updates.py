@@ -1,6 +1,7 @@
 """Members are updated one after the other, to a program with a newer release."""
 
 import asyncio
+import sys
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager
 from pathlib import Path
@@ -150,6 +151,16 @@ async def test_a_query_whose_result_has_a_new_field_gets_the_migrated_value(buil
         node = await cluster.start(A, two())
         await node.propose(two.save("Tea"))
         assert (await node.read(two.find(1))).note_0 == "old"
+
+
+async def test_a_query_that_the_earlier_release_refuses_raises_the_programs_own_class(
+    builds: Builds,
+) -> None:
+    two = builds.build(ONE, TWO)
+    async with running(builds.build(ONE)) as cluster:
+        node = await cluster.start(A, two())
+        with pytest.raises(sys.modules[two.__module__].NoSuchExpense):
+            await node.read(two.find(-1))
 
 
 async def test_a_broken_migration_stops_only_its_member(builds: Builds) -> None:

@@ -52,9 +52,6 @@ class Client:
     ) -> None:
         self.again = self.proposals.on_applied(first, outcomes, attempt, proposed_at)
 
-    def on_pause_allowance(self, seconds: int) -> None:
-        pass
-
     def on_release(self, number: int) -> None:
         self.proposals.on_release(number)
 

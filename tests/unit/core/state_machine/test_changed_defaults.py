@@ -26,9 +26,16 @@ class Dozens(Singles):
 
 class Converting(Dozens):
     @staticmethod
-    def migrate_command(call: dict[str, Any], _version: int) -> dict[str, Any]:
-        call.setdefault("count", 1)
+    def migrate_command(call: dict[str, Any], version: int) -> dict[str, Any]:
+        if version < 2:
+            call.setdefault("count", 1)
         return call
+
+
+class AlwaysConverting(Dozens):
+    @staticmethod
+    def migrate_command(call: dict[str, Any], _version: int) -> dict[str, Any]:
+        return {"count": 1} | call
 
 
 def test_a_changed_default_is_released_only_with_a_conversion() -> None:
@@ -36,3 +43,8 @@ def test_a_changed_default_is_released_only_with_a_conversion() -> None:
     with pytest.raises(ReleaseError, match=r"setdefault\('count', 1\)"):
         check_migration(earlier, Loaded(2, Dozens()), print)
     check_migration(earlier, Loaded(2, Converting()), print)
+
+
+def test_a_conversion_must_leave_the_commands_of_its_own_release_alone() -> None:
+    with pytest.raises(ReleaseError, match=r"convert data again.*`if version < 2:`"):
+        check_migration([Loaded(1, Singles())], Loaded(2, AlwaysConverting()), print)

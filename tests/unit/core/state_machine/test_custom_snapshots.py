@@ -48,7 +48,7 @@ def test_a_state_whose_snapshot_fails_cannot_be_passed_on() -> None:
     machine = StateMachine(tally)
     tally.total = -1
     with pytest.raises(ValueError, match="it cannot be saved, even for `migrate`"):
-        StateMachine(Tally()).programs.active.take_over(machine.programs.active)
+        StateMachine(Tally()).programs.active.take_over(machine.programs.active, 1)
 
 
 def test_a_state_that_fails_to_count_its_size_has_none() -> None:

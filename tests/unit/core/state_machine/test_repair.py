@@ -202,7 +202,7 @@ def test_a_refusal_copies_only_what_is_near_a_change(
         return copy_of(values)
 
     monkeypatch.setattr(module, "copy_of", count_and_copy)
-    monkeypatch.delattr(module, "_copy_graph")
+    monkeypatch.delattr(module, "copy_graph")
     apply(machine, Rows.refuse(after))
     assert (state, machine.sessions.failed_count) == (expected, 1)
     assert copied == ([] if after in ("checking", "adding") else [100, 100])

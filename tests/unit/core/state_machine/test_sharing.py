@@ -207,6 +207,16 @@ def test_an_item_that_was_added_twice_reaches_no_snapshot(source: str) -> None:
     assert "Lists.lists shares" in str(replica.machine.unstorable)
 
 
+def test_an_item_that_was_added_twice_reaches_no_snapshot_of_the_next_release() -> None:
+    start_many(replica := member())
+    replica.propose(Lists.start("hidden"))
+    replica.propose(Lists.add("eggs"))
+    later = member().machine
+    later.programs.active.take_over(replica.machine.programs.active, 1)
+    with pytest.raises(ValueError, match=r"Lists.lists shares an object"):
+        later.snapshot()
+
+
 def test_a_cached_value_is_modified_once_after_the_cache_has_grown() -> None:
     replica = Replica(Sentences(), check_seconds=None)
     for number in range(9):

@@ -10,7 +10,7 @@ from wraft.core import Context, command
 from wraft.core._releasing.migration import Loaded, check_migration
 from wraft.core._state_machine.conversion import DROPPED, Converter
 from wraft.core._state_machine.stored import CommandDecoder, SchemaMismatch, StateDecoder
-from wraft.core._state_machine.unstorable import from_stored, to_stored
+from wraft.core._state_machine.unstorable import Origins, from_stored, to_stored
 
 
 class OldSeat(Struct, frozen=True):
@@ -55,9 +55,9 @@ def test_migrate_can_edit_the_fields_of_a_key() -> None:
 
 def test_migrate_gets_the_same_keys_from_a_state_that_cannot_be_stored() -> None:
     wrong: Any = 1j
-    stored = to_stored(OldHall({OldSeat("a"): wrong}), inspect.type_info(OldHall))
+    stored = to_stored(OldHall({OldSeat("a"): wrong}), inspect.type_info(OldHall), Origins())
     migrated = StateDecoder(Hall, 2).fit(stored, 1)
-    assert from_stored(migrated, inspect.type_info(Hall)) == Hall({Seat("A"): wrong})
+    assert from_stored(migrated, inspect.type_info(Hall), Origins()) == Hall({Seat("A"): wrong})
 
 
 def test_migrate_must_not_make_two_keys_equal() -> None:
@@ -69,7 +69,7 @@ def test_migrate_must_not_make_two_keys_equal() -> None:
 def test_keys_that_would_be_stored_alike_both_survive() -> None:
     days = {date(2024, 2, 29): 1, "2024-02-29": 2}
     kind = inspect.type_info(dict[date, int])
-    assert from_stored(to_stored(days, kind), kind) == days
+    assert from_stored(to_stored(days, kind, Origins()), kind, Origins()) == days
 
 
 def test_migrate_command_can_edit_the_fields_of_a_key() -> None:

@@ -13,7 +13,7 @@ from msgspec import Meta, Struct, inspect
 from tests.unit.core.rig import Rig
 from wraft.core import Context, command
 from wraft.core._state_machine.state_machine import StateMachine
-from wraft.core._state_machine.unstorable import export_json, from_stored, to_stored
+from wraft.core._state_machine.unstorable import Origins, export_json, from_stored, to_stored
 from wraft.core._state_machine.values import ValueChanged
 from wraft.core.errors import StateFailed
 
@@ -65,14 +65,14 @@ DAY = date(2024, 2, 29)
 def test_a_value_is_converted_to_its_stored_form_and_back(
     kind: Any, value: object, stored: object
 ) -> None:
-    assert to_stored(value, inspect.type_info(kind)) == stored
-    restored = from_stored(stored, inspect.type_info(kind))
+    assert to_stored(value, inspect.type_info(kind), Origins()) == stored
+    restored = from_stored(stored, inspect.type_info(kind), Origins())
     assert (restored, type(restored)) == (value, type(value))
 
 
 def test_an_object_of_an_earlier_release_gets_the_current_class() -> None:
     earlier = msgspec.defstruct("Cat", [("born", date)])
-    assert from_stored(earlier(DAY), inspect.type_info(Cat)) == Cat(DAY)
+    assert from_stored(earlier(DAY), inspect.type_info(Cat), Origins()) == Cat(DAY)
 
 
 def test_post_init_must_not_change_a_stored_value() -> None:
@@ -83,9 +83,9 @@ def test_post_init_must_not_change_a_stored_value() -> None:
         def __post_init__(self) -> None:
             self.text = self.text.upper()
 
-    assert from_stored({"text": "ANN"}, inspect.type_info(Name)) == Name("ANN")
+    assert from_stored({"text": "ANN"}, inspect.type_info(Name), Origins()) == Name("ANN")
     with pytest.raises(ValueChanged, match=r"Name.__post_init__ changes the stored text"):
-        from_stored({"text": "ann"}, inspect.type_info(Name))
+        from_stored({"text": "ann"}, inspect.type_info(Name), Origins())
 
 
 @dataclass

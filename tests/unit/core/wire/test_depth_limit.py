@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from typing import Any
+from typing import Any, NamedTuple, NewType, TypedDict
 
 import msgspec
 import pytest
@@ -124,6 +124,30 @@ class Dog(Struct, tag=True):
     pass
 
 
+@dataclass
+class Note:
+    text: str = ""
+
+
+class Row(NamedTuple):
+    note: Note
+
+
+Shelf = TypedDict("Shelf", {"top row": Row})
+NoteId = NewType("NoteId", int)
+
+
+class Desk(Struct, rename="camel"):
+    all_notes: dict[NoteId, Note]
+    shelves: list[Shelf]
+
+
+def test_records_of_all_kinds_need_no_check_in_python(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delattr("wraft.core._wire.decoding.is_too_deep")
+    desk = Desk({NoteId(1): Note("a")}, [{"top row": Row(Note("b"))}] * MAX_NESTING)
+    assert MsgpackDecoder(Desk).decode(msgspec.msgpack.encode(desk)) == desk
+
+
 DEEP = b"\x91" * MAX_NESTING + b"\x90"
 
 
@@ -138,8 +162,11 @@ DEEP = b"\x91" * MAX_NESTING + b"\x90"
         (list[Cat], b"\x91\x81\xa1x" + DEEP),
         (Cat | Dog, b"\x82\xa1x" + DEEP + b"\xa4type\xa3Cat"),
         (Tree, b"\x82\xa4leaf\x80\xa8branches\x81\xa0" * 250 + b"\x81\xa4leaf\x80"),
+        (Note, b"\x81\xa1x" + DEEP),
+        (Shelf, b"\x81\xa1x" + DEEP),
+        (Row, b"\x92\x80" + DEEP),
     ],
-    ids=range(8),
+    ids=range(11),
 )
 def test_no_type_lets_deep_data_pass(kind: Any, data: bytes) -> None:
     decoder = MsgpackDecoder(kind)

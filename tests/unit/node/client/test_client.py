@@ -42,32 +42,6 @@ async def test_a_client_has_the_calls_of_a_member() -> None:
             await client.propose(Store.add("colour"))
 
 
-async def test_a_client_waits_longer_for_a_member_with_a_large_state() -> None:
-    async with cluster() as members, members.client() as early:
-        members.members[0].node._started()._allow_pauses(10)
-        async with members.client() as late:
-            for client in early, late:
-                await client.read(Store.get("colour"))
-                connection: Any = client._reconnection._connection
-                now, connected = asyncio.get_running_loop().time(), []
-                for quarter in range(60):
-                    connection.tick(now + quarter / 4)
-                    connected.append(connection._protocol.connected)
-                assert (connected[40], connected[-1]) == (True, False)
-
-
-async def test_a_member_with_a_large_state_stays_connected_to_a_silent_peer_for_longer() -> None:
-    async with cluster(3) as members:
-        node: Any = members.members[0].node
-        node._started()._allow_pauses(10)
-        transport = getattr(node._transport, "parts", [node._transport])[0]
-        table, connected = transport._mesh.table, []
-        for second in range(20):
-            table.tick(table.clock() + second)
-            connected.append(bool(table.connected))
-        assert (connected[14], connected[-1]) == (True, False)
-
-
 async def test_many_writes_of_one_call_keep_their_order_and_fail_one_by_one() -> None:
     async with cluster() as members:
         node = members.members[0].node

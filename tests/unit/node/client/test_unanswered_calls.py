@@ -14,7 +14,7 @@ import pytest
 from tests.unit.coordination.client.members import Members, three
 from tests.unit.node.client.memory_links import MemoryConnector
 from wraft.coordination import Cluster, Coordination
-from wraft.core import Admin, NoLeader
+from wraft.core import Admin
 from wraft.node import Client
 
 
@@ -81,29 +81,13 @@ async def test_a_command_whose_answer_is_lost_is_applied_once(
         assert (await members.program(2).get("n"), connector.connections) == ("1", 2)
 
 
-async def test_a_query_that_may_have_blocked_one_member_is_not_sent_to_the_next(
-    monkeypatch: pytest.MonkeyPatch,
+@pytest.mark.parametrize("has_crashed", [False, True])
+async def test_a_read_fails_over_if_its_member_freezes_or_crashes(
+    has_crashed: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async with at_a_follower() as (members, client, connector):
-        await client.read(Coordination.entry("while the state is small"))
-        members.nodes[0]._started()._allow_pauses(3)
+    async with at_a_follower() as (_, client, connector):
         await Cluster(client).put("colour", "red")
-        monkeypatch.setattr(connector._link, "on_message", lambda _: None)
-        with pytest.raises(NoLeader, match="stopped responding during entry"):
-            await client.read(Coordination.entry("colour"))
-        assert await Cluster(client).get("colour") == "red"
-
-
-@pytest.mark.parametrize("why", ["the query is fast", "the member has crashed"])
-async def test_other_queries_on_a_large_state_fail_over(
-    why: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    async with at_a_follower() as (members, client, connector):
-        members.nodes[0]._started()._allow_pauses(3)
-        await Cluster(client).put("colour", "red")
-        if why == "the query is fast":
-            await Cluster(client).get("colour")
-        else:
+        if has_crashed:
             asyncio.get_running_loop().call_later(0.1, connector.break_link)
         monkeypatch.setattr(connector._link, "on_message", lambda _: None)
         assert await Cluster(client).get("colour") == "red"

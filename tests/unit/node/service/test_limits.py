@@ -108,7 +108,9 @@ async def test_no_more_answers_are_computed_while_too_many_are_unread(
         server = serve(node)
         calls = slow_down(monkeypatch, Queries, "_run")
         stuck, waiting, other = (Connection(server, token) for token in ("eve", "eve", "ann"))
-        stuck.ask(Store.entries(), 100)
+        for _ in range(100):
+            stuck.ask(Store.entries())
+            await asyncio.sleep(0.01)  # Reads that arrive together are answered one at a time.
         await asyncio.sleep(60)
         assert len(calls) == 3
         for each in waiting, other:

@@ -156,6 +156,7 @@ async def test_unread_errors_do_not_hold_their_results(server: Any, how: str) ->
     reader.is_full = True
     for _ in range(30):
         reader.ask(how, "get", ids=[0] * 11)
+        await asyncio.sleep(0)  # Reads that arrive together are answered one at a time.
     await eventually(lambda: len(reader.served._sending._waiters or ()) == 29)
     assert tracemalloc.get_traced_memory()[0] < 5 * LIMIT
     reader.served.on_closed()

@@ -24,17 +24,26 @@ from wraft.cli.unstable.options import Command, option
     "first delete these releases, which no cluster must ever have used; * is a wildcard",
 )
 @option("--amend", "accept edits to earlier releases")
+@option("--check", "change nothing, and fail if the State has unreleased changes; for CI")
 def release(
-    names: Sequence[str], places: Sequence[Path], discard: Sequence[str], *, amend: bool
+    names: Sequence[str],
+    places: Sequence[Path],
+    discard: Sequence[str],
+    *,
+    amend: bool,
+    check: bool,
 ) -> None:
     """Save a State's code as its next release.
 
     STATE is module:Class, the name of an installed State, or a web app's folder (default: .).
     """
+    if check and (places or discard or amend):
+        raise click.UsageError("--check changes nothing, so it takes no other options")
+    mode = "check" if check else "amend" if amend else "release"
     for name in names:
         module = "web._tools.cli" if _is_app(name) else "node._cli.release"
         try:
-            resolve_name(f"wraft.{module}:release")(name, places, discard, amend=amend)
+            resolve_name(f"wraft.{module}:release")(name, places, discard, mode)
         except ModuleNotFoundError as error:
             wanted = "wraft[web]" if _is_app(name) else "wraft"
             raise click.ClickException(f"{error.name} is missing: install {wanted}") from error

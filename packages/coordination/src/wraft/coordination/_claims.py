@@ -93,13 +93,13 @@ class Claim(ABC):
             if progress == "waiting":
                 progress = await lease.wait_for_turn()
         except (Exception, asyncio.CancelledError):
-            lease.abandon()
+            lease.abandon(was_used=False)
             raise
         if isinstance(progress, Grant) and lease.is_alive:
             return progress
         if progress == "gone" and not self._wait:
             raise TimeoutError(self._unavailable)
-        lease.abandon()
+        lease.abandon(was_used=False)
         return None
 
     def _cancel_block(self) -> None:
@@ -197,16 +197,20 @@ class TakenItem(Claim):
 
     value: str = ""
     """The value that was passed to `Queue.put`."""
+    attempts: int = 0
+    """How often the item has been delivered, including this time. A delivery to a worker that
+    died while it was waiting counts too."""
     _kind = "queue"
     _unavailable = "no item is available in this queue"
 
     async def acquire(self) -> str:
         """Wait for an item, and return its value. Call `release` when you have finished with it."""
-        self.value = (await self._acquire()).value
+        grant = await self._acquire()
+        self.value, self.attempts = grant.value, grant.attempts
         return self.value
 
     async def release(self, *, done: bool = True) -> None:
-        """Remove the item, or return it to the queue if `done` is false.
+        """Remove the item, or move it to the end of the queue if `done` is false.
 
         :raises LockLost: another program may have taken it meanwhile, or may get it again
         """
@@ -216,8 +220,10 @@ class TakenItem(Claim):
 class Queue:
     """A work queue that delivers items in order, each to one worker at a time.
 
-    An item is removed when the worker's block ends. It returns to its original position if the
-    block raises an exception, or if the worker stops or is paused for longer than its lease.
+    An item is removed when the worker's block ends. It goes to the end of the queue if the block
+    raises an exception, or if the worker stops or is paused for longer than its lease. It is never
+    dropped, so check `TakenItem.attempts` to wait before a retry, or to give up.
+
     Delivery is therefore at least once: an item is processed again if its worker dies or stalls
     after doing the work. An item whose block ends without an error is never redelivered. If no
     majority confirms its removal, the block raises `LockLost`.

@@ -102,10 +102,10 @@ class Lease:
                     if progress != "waiting":
                         return progress
 
-    def abandon(self) -> None:
+    def abandon(self, *, was_used: bool = True) -> None:
         """Release the claim in the background, in case it exists or is still in flight."""
         if self._process == os.getpid():
-            self._end_with(self._confirm(Coordination.release(self.claim_id)))
+            self._end_with(self._confirm(Coordination.release(self.claim_id, was_used=was_used)))
 
     async def release(self) -> bool | None:
         """Release the claim, even if this call is cancelled. See `_confirm` for the result."""

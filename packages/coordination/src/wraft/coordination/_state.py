@@ -34,8 +34,8 @@ _TIMER_OVERHEAD: Final = 128
 ClaimId: TypeAlias = Annotated[str, Meta(max_length=32)]
 """The program chooses it, so that it can release a claim whose command got no answer."""
 Kind: TypeAlias = Literal["lock", "queue"]
-Item: TypeAlias = tuple[int, str]
-"""The revision at which a value was enqueued, and the value."""
+Item: TypeAlias = tuple[int, str, int]
+"""The revision that gives its position in the queue, its value, and its failed attempts."""
 Line: TypeAlias = dict[str, None]
 """Ids of claims, oldest first. Unlike a set, a dict has the same order on every member."""
 
@@ -56,10 +56,12 @@ class Holder(Struct, frozen=True):
 
 
 class Grant(Struct, frozen=True):
-    """What a claim has received: a fencing token, and from a queue also an item's value."""
+    """What a claim has received: a fencing token, and from a queue also an item."""
 
     token: int
     value: str = ""
+    attempts: int = 0
+    """How often the item has been delivered, including this time."""
 
 
 Progress: TypeAlias = Grant | Literal["waiting", "gone"]
@@ -101,7 +103,7 @@ class Coordination(Struct):
     workers: dict[str, Line] = {}
     """The claims that wait for an item of each queue."""
     queues: dict[str, list[Item]] = {}
-    """The available items, as heaps, so that an item that is returned regains its position."""
+    """The available items, as heaps, so that one which nobody has tried can regain its position."""
     data_bytes: int = 0
     claim_bytes: int = 0
 
@@ -198,7 +200,7 @@ class Coordination(Struct):
     @command
     def enqueue(self, _context: Context, queue: str, value: str) -> None:
         """Append an item to a queue."""
-        heappush(self.queues.setdefault(queue, []), (self._next_revision(), value))
+        heappush(self.queues.setdefault(queue, []), (self._next_revision(), value, 0))
         self.data_bytes += _item_size(queue, value)
         self._grant_item(queue)
 
@@ -256,8 +258,13 @@ class Coordination(Struct):
         return True
 
     @command
-    def release(self, context: Context, claim_id: ClaimId) -> bool:
-        """End a claim, and return whether it existed. An unfinished item returns to its queue."""
+    def release(self, context: Context, claim_id: ClaimId, *, was_used: bool = True) -> bool:
+        """End a claim, and return whether it existed.
+
+        An unfinished item goes to the end of its queue, so that it cannot starve the others.
+
+        :param was_used: False if no worker has seen the item, which then keeps its position
+        """
         claim = self.claims.pop(claim_id, None)
         if claim is None:
             self.withdrawn[claim_id] = None
@@ -270,7 +277,7 @@ class Coordination(Struct):
             _leave(self.locks, claim.name, claim_id)
             self._grant_lock(claim.name)
         elif claim.token:
-            self._return_item(claim)
+            self._return_item(claim, has_failed=was_used)
             self._grant_item(claim.name)
         else:
             _leave(self.workers, claim.name, claim_id)
@@ -284,7 +291,10 @@ class Coordination(Struct):
             return "gone"
         if not claim.token:
             return "waiting"
-        return Grant(claim.token, "" if claim.item is None else claim.item[1])
+        if claim.item is None:
+            return Grant(claim.token)
+        _, value, failures = claim.item
+        return Grant(claim.token, value, failures + 1)
 
     @query
     def holder(self, name: str) -> Holder | None:
@@ -310,9 +320,13 @@ class Coordination(Struct):
             if not self.queues[queue]:
                 del self.queues[queue]
 
-    def _return_item(self, claim: ClaimRecord) -> None:
-        if claim.item is not None:
-            heappush(self.queues.setdefault(claim.name, []), claim.item)
+    def _return_item(self, claim: ClaimRecord, *, has_failed: bool) -> None:
+        if claim.item is None:
+            return
+        _, value, failures = item = claim.item
+        if has_failed:
+            item = self._next_revision(), value, failures + 1
+        heappush(self.queues.setdefault(claim.name, []), item)
 
     # --- restores and the quota -------------------------------------------------------------------
 
@@ -324,7 +338,7 @@ class Coordination(Struct):
         """
         self.revision = max(self.revision, forced_at)
         for claim in self.claims.values():
-            self._return_item(claim)
+            self._return_item(claim, has_failed=False)
         self.claims.clear()
         self.locks.clear()
         self.workers.clear()

@@ -99,15 +99,6 @@ class FencingTransport(Protocol):
 
 
 @runtime_checkable
-class PauseAwareTransport(Protocol):
-    """A Transport that disconnects silent peers, and can wait longer if the State is large."""
-
-    def allow_pauses(self, seconds: float) -> None:
-        """Add this to the timeout for a silent peer. Called after ``start``, and on each change."""
-        ...
-
-
-@runtime_checkable
 class SelectiveTransport(Protocol):
     """A Transport that opens only the connections that its member needs.
 

@@ -38,7 +38,7 @@ from wraft.core import (
 )
 from wraft.core.errors import NondeterminismError
 from wraft.core.interfaces import S_co
-from wraft.core.unstable import check_number, check_type, finish
+from wraft.core.unstable import check_number, check_type, finish, releases_of
 from wraft.node._client.client import Client
 from wraft.node._member.member import Member
 from wraft.node._member.network import Network, keeper_part, parts_of
@@ -299,8 +299,10 @@ class LocalCluster(Generic[S_co]):
         transport = network.make_transport(self.cluster_key)
         if part := keeper_part(transport):
             self._keeper_parts[number] = part
+        state = self._state()
+        releases_of(type(state)).is_under_test = True
         member = Member(
-            self._state(),
+            state,
             self.cluster_key,
             transport=PartitionedTransport(transport, self._partitions),
             data_directory=self._directory / f"member-{number}",

@@ -11,7 +11,7 @@ from tests.unit.core.support import (
 )
 from wraft.core import Config, Role
 from wraft.core._consensus.configuration import Configuration
-from wraft.core._consensus.effects import ApplyFailed, HeaderReceived, UpgradeOffered
+from wraft.core._consensus.effects import ApplyFailed, HeaderReceived, Proposed, UpgradeOffered
 from wraft.core._consensus.extensions.releases import blocking_members
 from wraft.core._types import Release
 from wraft.core._wire.messages import (
@@ -107,6 +107,17 @@ def test_the_leader_switches_once_every_member_offers_the_same_release() -> None
     assert hear(member, c=Header(upgrade=(ONE, Release(2, "fork")))) == ONE
     assert hear(member, c=OFFER) == TWO
     assert blocking_members(member.raft) == ()
+
+
+def test_a_new_leader_switches_before_it_appends_a_command() -> None:
+    member = Member([1], configuration=replace(ABC, release=ONE))
+    member.follow(commit=2)
+    connect(member, "bc")
+    member.lead()
+    offers = HeaderReceived("b", OFFER), HeaderReceived("c", OFFER), UpgradeOffered(ONE, TWO)
+    member.step(*offers, Proposed(1, b"first"))
+    assert member.raft.configuration.release == TWO
+    assert member.raft.configuration_index == member.raft.log.last_index - 1
 
 
 def test_the_leader_needs_the_release_itself() -> None:

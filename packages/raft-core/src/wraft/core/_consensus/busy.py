@@ -6,25 +6,16 @@ listen does not count against its peers or its storage. Neither message carries 
 entry. They leave in time only if the transport sends without the event loop's help.
 
 Some work cannot be interrupted, such as decoding a state or collecting garbage. So a busy leader
-announces, as an idle one does, that its next heartbeat may be late. With a large state such work
-can begin at any moment, so members always wait longer for each other; see ``_driver.pauses``.
+announces, as an idle one does, that its next heartbeat may be late. A pause that begins without
+warning may cause an election, which is better than waiting longer for a leader that has failed.
 """
 
-from math import inf
-
 from wraft.core._consensus import replication
-from wraft.core._consensus.effects import PausesMeasured, Send
+from wraft.core._consensus.effects import Send
 from wraft.core._consensus.extensions import amnesia
 from wraft.core._consensus.progress import REPLICATE
 from wraft.core._consensus.state import RaftState
 from wraft.core._wire.messages import AppendReply
-
-
-def on_pauses_measured(raft: RaftState, item: PausesMeasured) -> None:
-    """Adopt the allowance, and extend the current wait unless the leader has disconnected."""
-    if raft.leader is not None and raft.leader_heard > -inf:
-        raft.election_deadline += max(0.0, item.allowance - raft.pause_allowance)
-    raft.pause_allowance = item.allowance
 
 
 def keep_alive(raft: RaftState, now: float) -> list[Send]:

@@ -90,12 +90,6 @@ class SnapshotTaken(Struct, frozen=True):
     """False if the entries were slow to apply, so that a peer is better off with the snapshot."""
 
 
-class PausesMeasured(Struct, frozen=True):
-    """The state is so large that a healthy member may be silent for ``allowance`` more seconds."""
-
-    allowance: float
-
-
 class PeersChanged(Struct, frozen=True):
     """The transport is now connected to these peers, members or not."""
 
@@ -146,7 +140,6 @@ Input: TypeAlias = (
     | ApplyFailed
     | UpgradeOffered
     | SnapshotTaken
-    | PausesMeasured
     | PeersChanged
     | HeaderReceived
     | Unreachable

@@ -12,6 +12,7 @@ from wraft.core._consensus.extensions import (
     idle_heartbeats,
     keepers,
     lagging,
+    releases,
     thrifty,
 )
 from wraft.core._consensus.membership import bootstrap, changes, removal
@@ -142,6 +143,8 @@ def on_proposals(
     ):
         raft.answer(origin, [Answer(proposal.request, NOT_LEADER) for proposal in proposals])
         return
+    if raft.code.upgrade is not None and releases.own_upgrade(raft):
+        changes.switch_release(raft, leadership)  # Otherwise the earlier code would apply these.
     log, rejected = raft.log, []
     for proposal in proposals:
         proposer, size = (origin, proposal.request), len(proposal.data)

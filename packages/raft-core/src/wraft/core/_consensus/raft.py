@@ -14,7 +14,6 @@ from msgspec.structs import replace
 
 from wraft.core._config import Config
 from wraft.core._consensus import (
-    busy,
     election,
     fetching,
     follower,
@@ -33,7 +32,6 @@ from wraft.core._consensus.effects import (
     Input,
     OperationRequested,
     Output,
-    PausesMeasured,
     PeersChanged,
     Persisted,
     Proposed,
@@ -355,7 +353,6 @@ INPUT_HANDLERS: Final[dict[type, Callable[[Raft, Any], None]]] = {
     SnapshotTaken: snapshots.on_snapshot_taken,
     ReadRequested: lambda raft, item: reads.on_read(raft, "", item.request),
     OperationRequested: _on_operation_requested,
-    PausesMeasured: busy.on_pauses_measured,
     PeersChanged: _on_peers_changed,
     HeaderReceived: _on_header_received,
     Unreachable: replication.on_unreachable,

@@ -101,7 +101,6 @@ class RaftState:
         "log_summaries",
         "node_id",
         "now",
-        "pause_allowance",
         "pending_writes",
         "removal_notice_since",
         "removed",
@@ -151,8 +150,6 @@ class RaftState:
         self.log = Log(
             restored.entries, base_index=restored.base_index, base_term=restored.base_term
         )
-        self.pause_allowance = 0.0
-        """How much longer a leader and its followers wait for each other with a large state."""
         self.snapshot: Snapshot | None = restored.snapshot
         self.survivor = restored.incarnation.survivor
         """The ``Header.survivor`` that came with the first entries, and is stored with them."""
@@ -345,12 +342,10 @@ class RaftState:
         self.election_deadline = self.now + (timeout + timeout * self.rng.random())
         if self.idleness.is_idle:
             self.election_deadline += self._idle_allowance()
-        if self.pause_allowance and self.leader is not None:
-            self.election_deadline += self.pause_allowance
 
     def leader_timeout(self) -> float:
         """Return how long a leader and its followers wait to hear from each other."""
-        return self.config.election_timeout + self._idle_allowance() + self.pause_allowance
+        return self.config.election_timeout + self._idle_allowance()
 
     def _idle_allowance(self) -> float:
         """Return how much longer an idle leader and its followers wait for each other."""
@@ -394,9 +389,7 @@ class RaftState:
 
     def storage_hangs(self) -> bool:
         """Whether the storage has completed no write for ``Config.storage_timeout``."""
-        # A paused member does not notice that a write has completed.
-        timeout = self.config.storage_timeout + self.pause_allowance
-        return self.pending_writes.is_stalled(self.now, timeout)
+        return self.pending_writes.is_stalled(self.now, self.config.storage_timeout)
 
     def unapplied_bytes(self) -> int:
         """Return the total size of the unapplied entries, which a leader limits."""

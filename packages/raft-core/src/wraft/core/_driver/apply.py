@@ -10,7 +10,6 @@ from wraft.core._consensus.log import Snapshot
 from wraft.core._consensus.state import RaftState
 from wraft.core._driver.durable_queue import DurableQueue
 from wraft.core._driver.health import Blocked, StateHealth, active_version
-from wraft.core._driver.pauses import Pauses
 from wraft.core._driver.proposals import Proposals
 from wraft.core._driver.remote_clients import RemoteClients
 from wraft.core._driver.throttle import SLOW_ENTRY_SECONDS, Throttle
@@ -44,7 +43,6 @@ class Applier(Struct, frozen=True):
     clients: RemoteClients
     compaction: Compaction
     throttle: Throttle
-    pauses: Pauses
     clock: Callable[[], float]
     put: Callable[[Input], None]
     """Queues an input for the next step: results for other members, or a proposal to retry."""
@@ -53,13 +51,11 @@ class Applier(Struct, frozen=True):
         """Replace the state, which may get this member past an entry that it could not apply."""
         self.health.blocked = None
         self.health.replay_error = None
-        started = self.clock()
         try:
             install(snapshot, self.machine)
         except UnsupportedVersion as error:
             self._stop(0, str(error), error)
         else:
-            self.pauses.on_pass("snapshot", self.clock() - started, len(snapshot.data))
             self.proposals.on_snapshot_installed()
             self.queue.on_snapshot_installed()
             self.clients.on_snapshot_installed()
@@ -101,7 +97,6 @@ class Applier(Struct, frozen=True):
         # In a draft, the checks or a debugger make commands slow.
         if seconds > ORDINARY_SECONDS and not self.machine.programs.releases.is_draft:
             self.compaction.on_slow_entry(seconds, commands)
-            self.pauses.on_slow_entry(seconds - commands * ORDINARY_SECONDS)
         if seconds > SLOW_ENTRY_SECONDS or self.throttle.window:
             self.throttle.on_applied(first, commands, seconds, started + seconds)
             self.proposals.window = self.throttle.window

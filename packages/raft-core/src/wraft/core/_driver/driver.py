@@ -26,7 +26,6 @@ from wraft.core._consensus.effects import (
     Checkpoint,
     Input,
     Output,
-    PausesMeasured,
     PeersChanged,
     Persisted,
     Proposed,
@@ -51,12 +50,12 @@ from wraft.core._driver.health import StateHealth
 from wraft.core._driver.log_clock import LogClock
 from wraft.core._driver.operations import OperationDone, Operations
 from wraft.core._driver.outbox import Outbox
-from wraft.core._driver.pauses import Pauses
 from wraft.core._driver.peer_headers import PeerHeaders
 from wraft.core._driver.proposals import AllDone, Done, Proposals
 from wraft.core._driver.quota import QuotaAlarm
 from wraft.core._driver.reads import PendingRead, PendingReads, ReadDone
 from wraft.core._driver.remote_clients import RemoteClient, RemoteClients
+from wraft.core._driver.rollback_cost import RollbackCost
 from wraft.core._driver.state_copies import StateCopies
 from wraft.core._driver.throttle import Throttle
 from wraft.core._driver.timer_queue import TimerQueue
@@ -150,9 +149,7 @@ class Driver:
         "_needed_peers",
         "_now",
         "_on_needed_peers",
-        "_on_pause_allowance",
         "_outbox",
-        "_pauses",
         "_proposals",
         "_pumped",
         "_pumping",
@@ -229,8 +226,6 @@ class Driver:
         )
         self._inbox: list[Input] = []
         self.throttle = Throttle(self._on_rejected)
-        self._pauses = Pauses(self._allow_pauses)
-        self._on_pause_allowance: Callable[[float], None] = lambda _: None
         self._applier = Applier(
             machine,
             health,
@@ -239,11 +234,11 @@ class Driver:
             self.clients,
             self._compaction,
             self.throttle,
-            self._pauses,
             clock,
             self._enqueue,
         )
         machine.hooks.on_progress = self._keep_alive
+        machine.hooks.run_rollback = RollbackCost(machine, clock).measure
         self._outbox = Outbox(send, self._enqueue, self.dropped, MAX_PENDING)
         self.peer_headers = PeerHeaders(raft, self.dropped, self._enqueue, self._outbox.transmit)
         self._outbox.header = self.peer_headers.encoded
@@ -254,7 +249,6 @@ class Driver:
             machine,
             health,
             self.state_copies,
-            self._pauses,
             transmit=self._outbox.transmit_direct,
             recorded=restored.digest,
             record=partial(self._journal.write_digest, done=partial(self._on_written, None)),
@@ -616,11 +610,6 @@ class Driver:
             self._inbox.append(item)
             self._pump()
 
-    def observe_pause_allowance(self, observer: Callable[[float], None]) -> None:
-        """Call ``observer`` with the seconds of ``_driver.pauses``, now and after each change."""
-        self._on_pause_allowance = observer
-        observer(self._pauses.allowance)
-
     def observe_needed_peers(self, callback: Callable[["NeededPeers"], None]) -> None:
         """Call ``callback`` now, and whenever the set of peers that this member needs changes."""
         self._on_needed_peers = callback
@@ -853,11 +842,6 @@ class Driver:
         if programs.active.sized is not None:
             self.quota.check()
 
-    def _allow_pauses(self, seconds: int) -> None:
-        self._enqueue(PausesMeasured(seconds))
-        self._on_pause_allowance(seconds)
-        self.clients.on_pause_allowance(seconds)
-
     def _keep_alive(self) -> None:
         if self.error is not None:  # The state of a stopped member can still be checked or copied.
             return
@@ -943,7 +927,6 @@ class Driver:
             self._compaction.error = None if self.machine.unstorable else data
             _log.error("member %s cannot compact its log: %s", self.raft.node_id, data)
         else:
-            self._pauses.on_pass("snapshot", seconds, len(data))
             self._inbox.append(SnapshotTaken(index, data, keeps_trailing=not is_slow))
 
 

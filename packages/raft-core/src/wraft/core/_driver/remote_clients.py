@@ -36,9 +36,6 @@ class RemoteClient(Protocol):
     def on_release(self, number: int) -> None:
         """The cluster has switched to this release."""
 
-    def on_pause_allowance(self, seconds: int) -> None:
-        """This member may be silent for so much longer; see ``_driver.pauses``."""
-
 
 class _Batch(Struct, eq=False):
     """A batch in flight."""
@@ -57,7 +54,6 @@ class RemoteClients:
         self._batches: dict[RequestId, _Batch] = {}
         """Keyed by first request. Clients start at a random number, so the keys are unique."""
         self._release = 1
-        self._pause_allowance = 0
 
     @property
     def is_busy(self) -> bool:
@@ -70,8 +66,6 @@ class RemoteClients:
             # Answers that the old connection has lost must not count as received.
             self.remove(name, old)
         self.connected[name] = client
-        if self._pause_allowance:
-            client.on_pause_allowance(self._pause_allowance)
 
     def remove(self, name: str, client: RemoteClient) -> None:
         """Remove a client, unless it has connected again."""
@@ -132,9 +126,3 @@ class RemoteClients:
             self._release = number
             for client in tuple(self.connected.values()):
                 client.on_release(number)
-
-    def on_pause_allowance(self, seconds: int) -> None:
-        """Tell current and future clients how much longer to wait for this member."""
-        self._pause_allowance = seconds
-        for client in tuple(self.connected.values()):
-            client.on_pause_allowance(seconds)

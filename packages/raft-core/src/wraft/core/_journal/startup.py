@@ -46,6 +46,7 @@ async def open_journal(
     cluster: str,
     app: str = "",
     release: Release | None = None,
+    check_release: Callable[[Release | None], None] = lambda _: None,
 ) -> Restored:
     """Load a member's journal. If it is new, write its first records durably.
 
@@ -53,6 +54,7 @@ async def open_journal(
     :param cluster: a random id for that cluster
     :param app: the name of this member's app
     :param release: the cluster's initial release of the app, or ``DRAFT``
+    :param check_release: gets the journal's release, and may raise before anything is written
     :raises WrongApp: the journal belongs to another app, or to a draft and ``release`` is real
     :raises JournalDamaged: a record is damaged or missing
     :raises WrongJournal: the journal belongs to another member
@@ -66,6 +68,7 @@ async def open_journal(
         raise wrong_app("the stored data", stored.app, app)
     if stored.is_draft and release != DRAFT:
         raise wrong_mode("the stored data", is_draft=True)
+    check_release(stored.release)
     drop_torn_record(storage, restored)
     if restored.incarnation.superseded:
         raise Superseded

@@ -84,6 +84,8 @@ def check_migration(releases: Sequence[Loaded], release: Loaded, say: Say) -> No
         warn: Say = say if old.number == earlier[0].number else lambda _: None
         _check_commands(old, new, warn)
         _warn_of_clients(old, kind, warn)
+    if hasattr(kind, "migrate_command"):
+        _check_current_commands(release)
     if isinstance(new, SnapshotState):
         return  # Its `restore` reads a format that only the app knows.
     for old in earlier:
@@ -98,10 +100,40 @@ def check_migration(releases: Sequence[Loaded], release: Loaded, say: Say) -> No
             migrated = StateDecoder(kind, number + 1).fit(decode_builtins(data), number)
             if migrated == decode_builtins(data):
                 continue
-        raise ReleaseError(
-            f"{kind.__name__}.migrate would convert data again that is already up to date. Put "
-            f"each step under a condition. For this release, that is `if version < {number}:`"
+        raise _converts_again(f"{kind.__name__}.migrate", number)
+
+
+def _check_current_commands(release: Loaded) -> None:
+    """The next release will pass the commands of this one to ``migrate_command``."""
+    for command, _ in _commands(types_of_apply(release.state)[0]):
+        data = msgpack.encode(command)
+        try:
+            converted = release.state.migrate_command(decode_builtins(data), release.number)
+        except ValueError:
+            continue  # It rejects made-up values.
+        except Exception:  # noqa: BLE001 - the user's code, whose exceptions drop the command
+            converted = None
+        if converted != decode_builtins(data):
+            raise _converts_again(f"{type(release.state).__name__}.migrate_command", release.number)
+
+
+def _converts_again(hook: str, number: int) -> ReleaseError:
+    """Changing the condition is the wrong remedy if the release's number is too low."""
+    problem = f"{hook} would convert data again that is already up to date"
+    restore = (
+        "from version control or with `--from DATA_DIR`, or put the earlier code back and release "
+        "it first"
+    )
+    if number == 1:
+        return ReleaseError(
+            f"{problem}, because there is no earlier release. Restore that {restore}. If there is "
+            "no earlier data, remove the method"
         )
+    return ReleaseError(
+        f"{problem}. Put each step under a condition. For this release, that is "
+        f"`if version < {number}:`. But if a later release than {number - 1} was deployed, "
+        f"restore it instead {restore}"
+    )
 
 
 def check_app_name(name: str, kind: type) -> None:
@@ -272,7 +304,8 @@ def _check_defaults(old: Loaded, kind: type, example: Any, converted: Any) -> No
             raise ReleaseError(
                 f"Commands such as {example} of release {old.number} rely on the default "
                 f"{name}={default!r}, which has changed. In `migrate_command`, give them the old "
-                f"value with command.setdefault({name!r}, {default!r})"
+                f"value under `if version < {old.number + 1}:`, with "
+                f"command.setdefault({name!r}, {default!r})"
             )
 
 

@@ -88,22 +88,22 @@ def restore_releases(kind: type, others: Sequence[Path], discard: Sequence[str],
     """
     folder, home = _place_of(kind)
     app = app_name_of_class(kind)
-    found: list[Path] = []
+    found: dict[Release, Path] = {}
     for other in others:
         if not (copies := copies_in(other / RELEASES, home)):
             raise ReleaseError(
                 f"--from {other}: it has no copy of the code. Use the data directory of a member "
                 "that ran the earlier code, or check that code out and release it first"
             )
-        for copy in copies.values():
+        for release, copy in copies.items():
             check_app_name(copy.app, kind)
-            found.append(copy.folder)
+            found[release] = copy.folder
     own = [copy.folder for copy in copies_in(folder, home).values() if copy.app == app]
     discard_releases(own, discard, say)
-    edited = _edited(Releases(kind), may_be_edited=True) if found else {}
-    for source in found:
-        is_missing = not (folder / source.name / "__init__.py").exists()
-        if is_missing or source.name in edited:
+    releases = Releases(kind)
+    edited = _edited(releases, may_be_edited=True) if found else {}
+    for release, source in found.items():
+        if not releases.saved_as(release) or source.name in edited:
             add_release(folder / source.name, read_release(source))
             say(f"restored {source.name}")
 

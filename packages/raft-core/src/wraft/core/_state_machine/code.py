@@ -24,7 +24,7 @@ _Definition = ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef
 _Comprehension = ast.ListComp | ast.SetComp | ast.DictComp | ast.GeneratorExp
 _Import = ast.Import | ast.ImportFrom
 
-_LOGGING: Final = re.compile(r"debug|info|warning|error|exception|critical|setLevel|addHandler")
+LOGGING: Final = re.compile(r"debug|info|warning|error|exception|critical|setLevel|addHandler")
 _MODIFY_ARGUMENT: Final = frozenset({"setattr", "delattr", "insort", "heappush", "heapify"})
 _DECIMAL_CONTEXT: Final = frozenset({"decimal.getcontext", "decimal.setcontext"})
 
@@ -394,7 +394,7 @@ def _written(node: ast.AST) -> list[str]:
             owner, _, name = (path := _path_of(function)).rpartition(".")
             if name in _MODIFY_ARGUMENT:
                 return list(map(_path_of, arguments[:1]))
-            if name == "setcontext" or (owner and not _LOGGING.fullmatch(name)):
+            if name == "setcontext" or (owner and not LOGGING.fullmatch(name)):
                 return [path]
         case ast.Call(ast.Attribute(value, "pop" | "setdefault")):
             return [_path_of(value)]

@@ -13,7 +13,7 @@ from contextlib import suppress
 from functools import cached_property, partial, update_wrapper
 from operator import attrgetter
 from secrets import randbelow
-from types import CodeType, NoneType, SimpleNamespace
+from types import CodeType, SimpleNamespace
 from typing import (
     Any,
     ClassVar,
@@ -37,7 +37,7 @@ from wraft.core._context import Context
 from wraft.core._state_machine.annotations import IMPORT_ADVICE, is_pydantic
 from wraft.core._state_machine.copying import copy_of
 from wraft.core._state_machine.equality import find_difference
-from wraft.core._state_machine.parts import is_hashable
+from wraft.core._state_machine.parts import SIMPLE, is_hashable
 from wraft.core._state_machine.problems import Problem, classes_in, invalid_state, type_problems
 from wraft.core._state_machine.sources import remember_sources
 from wraft.core._state_machine.values import is_exact_number
@@ -335,7 +335,8 @@ class CommandMethod(Method, Generic[F_co]):
         super().__init__(function)
         self.timer_only = timer_only
         self._optimistic = optimistic
-        self.is_direct = self._is_plain and optimistic and not timer_only
+        is_positional = len(self._positional) == len(self._signature.parameters)
+        self.is_direct = is_positional and optimistic and not timer_only
         """Whether ``apply`` only passes the context, if any, and a call's fields, by position."""
 
     # Overloading `command` instead would stop mypy from checking a method that mentions `Any`.
@@ -496,7 +497,7 @@ def _is_empty(value: object) -> bool:
 
 
 def _is_same(value: object, default: object) -> bool:
-    if value is default and type(value) in (str, int, float, bool, bytes, NoneType):
+    if value is default and type(value) in SIMPLE:
         return True
     if type(value) in (str, int, bool) or type(value) is not type(default):
         kinds = type(value), type(default)

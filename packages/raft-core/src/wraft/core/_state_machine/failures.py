@@ -15,6 +15,7 @@ from msgspec import Struct
 
 from wraft.core._state_machine.cycles import encode
 from wraft.core._state_machine.equality import find_difference
+from wraft.core._state_machine.releases import original_module
 from wraft.core._state_machine.values import is_exact_number
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core.errors import CommandFailed, OutcomeUnknown, QuotaExceeded, RaftError, Refused
@@ -107,10 +108,11 @@ def command_failure(data: bytes) -> RaftError:
 def _recreate(details: _Details, message: str) -> Refused:
     known = [Refused]
     for kind in known:
-        known += kind.__subclasses__()
+        # An `except` clause names this program's class, and never its copy in a release.
+        known += [one for one in kind.__subclasses__() if not original_module(one.__module__)]
     # The module may be `__main__` here or there. Among equals, the newest class wins.
     named = (
-        max(matches, key=lambda one: one.__module__ == module)
+        max(matches, key=lambda one: one.__module__ == (original_module(module) or module))
         for module, name in details.classes
         if (matches := [one for one in reversed(known) if one.__qualname__ == name])
     )

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from operator import call
 from typing import Any
 
 from msgspec import Struct, field
@@ -20,6 +21,8 @@ class Hooks(Struct, kw_only=True):
     """Called with any exception from a command or timer, except ``Refused``."""
     on_progress: Callable[[], None] | None = None
     """Called between commands and during long steps, to send heartbeats. Must not raise."""
+    run_rollback: Callable[[Callable[[], None]], None] = call
+    """Calls the function that rolls back a failed command, so that a member can time it."""
     applying: list[int] | memoryview = field(default_factory=lambda: [0, 0])
     """See ``Environment.applying``."""
 

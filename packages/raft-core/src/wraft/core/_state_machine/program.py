@@ -15,21 +15,25 @@ from typing import Any, Final
 import msgspec
 
 from wraft.core._context import Context
+from wraft.core._pace import long_step
 from wraft.core._state_machine.codec import Codec
 from wraft.core._state_machine.conversion import Converter
-from wraft.core._state_machine.copying import copy_into, copy_of
+from wraft.core._state_machine.copying import copy_of
 from wraft.core._state_machine.equality import compare_alike
 from wraft.core._state_machine.failures import (
     clear_locals,
     encode_lost_result,
     message_of,
 )
+from wraft.core._state_machine.hooks import Hooks
 from wraft.core._state_machine.introspection import (
     serializer_of,
     wants_rollback,
+    with_version,
 )
 from wraft.core._state_machine.mirror import Mirror
 from wraft.core._state_machine.releases import stored_version
+from wraft.core._state_machine.repair import copy_graph
 from wraft.core._state_machine.rollback import RedoLog, SpareCopy
 from wraft.core._state_machine.sessions import (
     MAX_RESULT_BYTES,
@@ -38,7 +42,7 @@ from wraft.core._state_machine.sessions import (
 from wraft.core._state_machine.sharing import Apply, SharedObject, Sharing, Wrapper, unwrapped
 from wraft.core._state_machine.stored import StateDecoder
 from wraft.core._state_machine.timeline import Timeline, Timer
-from wraft.core._state_machine.unstorable import from_stored, to_stored, unencodable_field
+from wraft.core._state_machine.unstorable import Origins, from_stored, to_stored, unencodable_field
 from wraft.core._state_machine.values import ValueChanged
 from wraft.core._types import Release
 from wraft.core._wire.messages import APPLIED, FAILED
@@ -63,7 +67,6 @@ class RollbackFailed(Exception):
 class Program:
     """Runs one release of a State's code, and keeps the copies of its state equal.
 
-    :param on_progress: see ``Hooks.on_progress``
     :param shown: an equal State that becomes the mirror
     :param checks_restore: ``save`` restores each custom snapshot as a trial
     :param is_draft: fail a command that leaves the state unstorable, and see ``StateDecoder``
@@ -75,13 +78,15 @@ class Program:
         self,
         state: State,
         release: Release | None,
-        on_progress: Callable[[], None],
+        hooks: Hooks,
         *,
         shown: State | None = None,
         checks_restore: bool = False,
         is_draft: bool = False,
         wrap_repeats: Wrapper = unwrapped,
     ) -> None:
+        on_progress = hooks.report_progress
+        self._hooks = hooks
         self.codec = Codec(state)
         self.state = state
         self.release = release
@@ -153,7 +158,7 @@ class Program:
             if self._rollback is not None:
                 clear_locals(failure)
                 try:
-                    self._rollback.roll_back()
+                    self._hooks.run_rollback(self._rollback.roll_back)
                 except StateFailed as error:
                     raise RollbackFailed(error) from error.__cause__
             elif self.mirror is not None:
@@ -252,41 +257,46 @@ class Program:
             self._rollback.reset(data)
         self._on_replaced()
 
-    def take_over(self, old: "Program") -> None:
+    def take_over(self, old: "Program", version: int) -> None:
         """Replace the state with that of an earlier release, through ``migrate``.
 
         If that state cannot be stored, ``migrate`` gets the offending values as they are. Those
-        that it does not correct are kept, so that an unrelated release does not lock the data.
+        that it does not correct are kept, so that an unrelated release does not lock the data. The
+        same goes for an object that is stored in two places.
+
+        :param version: the number under which the code of ``old`` is saved
         """
+        old.note_sharing()
         try:
             data = old.serializer.save()
         except MemoryError:
             raise  # Other members may succeed.
         except Exception:  # noqa: BLE001 - the user's code or values
-            self._take_over_unstorable(old)
+            self._take_over_unstorable(old, version)
         else:
-            self.load(data)
+            self.load(data if isinstance(old.state, SnapshotState) else with_version(data, version))
+        self.sharing.error = old.sharing.error  # The data is still wrong, so keep the log.
 
-    def _take_over_unstorable(self, old: "Program") -> None:
+    def _take_over_unstorable(self, old: "Program", version: int) -> None:
+        origins = Origins()
         try:
             if isinstance(old.state, SnapshotState) or isinstance(self.state, SnapshotState):
                 old.serializer.save()
-            stored = to_stored(old.state, msgspec.inspect.type_info(type(old.state)))
+            stored = to_stored(old.state, msgspec.inspect.type_info(type(old.state)), origins)
         except MemoryError:
             raise
         except Exception as error:
             raise ValueError(
                 f"it cannot be saved, even for `migrate` ({error!r}). Correct the code that causes "
-                f"this in the State and in release {old.version}, then run "
-                "`wraft release --amend`"
+                f"this in the State and in release {version}, then run `wraft release --amend`"
             ) from error
         kind = type(self.state)
-        fitted = StateDecoder(kind, self.version).fit(stored, old.version)
-        new = self.codec.run(from_stored, fitted, msgspec.inspect.type_info(kind))
-        copy_into(self.state, new, self._on_progress)
-        if isinstance(self._rollback, SpareCopy):
-            self._rollback.reset()
-        self._on_replaced()
+        fitted = StateDecoder(kind, self.version).fit(stored, version)
+        new = self.codec.run(from_stored, fitted, msgspec.inspect.type_info(kind), origins)
+        with long_step(self._on_progress) as pace:
+            for one in self._copies():
+                copy_graph(one, new, pace)
+        self.has_changed = True
 
     # --- the copies ----------------------------------------------------------------------------
 
@@ -309,7 +319,7 @@ class Program:
             apply,
             commands,
             on_progress=self._on_progress,
-            on_shared=self._note_sharing,
+            on_shared=self.note_sharing,
         )
 
     def _on_replaced(self) -> None:
@@ -317,20 +327,24 @@ class Program:
         if self.mirror is not None:
             self.mirror.reload()
 
-    def _check_sharing(self) -> None:
-        """:raises SharedObject: see ``Sharing.check``"""
+    def _copies(self) -> list[State]:
         copies = [self.state] if self.mirror is None else [self.state, self.mirror.state]
         if isinstance(self._rollback, SpareCopy):
-            copies.insert(0, self._rollback.spare)  # A rollback may have replaced the object.
-        self.sharing.check(copies[0], copies[1:])
+            copies.insert(0, self._rollback.spare)
+        return copies
 
-    def _note_sharing(self) -> None:
+    def _check_sharing(self) -> None:
+        """:raises SharedObject: see ``Sharing.check``"""
+        first, *others = self._copies()  # The spare, since a rollback may have replaced the object.
+        self.sharing.check(first, others)
+
+    def note_sharing(self) -> None:
         """Check before copying removes the evidence. The next snapshot reports the result."""
         with suppress(SharedObject):
             self._check_sharing()
 
     def _on_mirror_differs(self) -> None:
-        self._note_sharing()
+        self.note_sharing()
         if isinstance(self._rollback, SpareCopy):
             # If a command was not deterministic, the spare has other values too.
             self._rollback.record_change()

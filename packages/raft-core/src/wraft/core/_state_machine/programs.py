@@ -1,7 +1,7 @@
 """Decides which release's code applies the log, and moves the data from one release to the next."""
 
 import logging
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from contextlib import suppress
 from copy import copy
 from functools import partial
@@ -10,6 +10,7 @@ from typing import Any, Final
 import msgspec
 
 from wraft.core._state_machine.conversion import DROPPED
+from wraft.core._state_machine.hooks import Hooks
 from wraft.core._state_machine.mirror import private_copy
 from wraft.core._state_machine.program import Program, unsupported_command
 from wraft.core._state_machine.releases import releases_of
@@ -47,7 +48,7 @@ class Programs:
     def __init__(
         self,
         state: State,
-        on_progress: Callable[[], None],
+        hooks: Hooks,
         *,
         is_shared: bool,
         is_lazy: bool,
@@ -60,7 +61,7 @@ class Programs:
         if is_draft:
             self.releases = copy(self.releases)  # Other members in this process may be real.
             self.releases.make_draft()
-        self._new_program = partial(Program, on_progress=on_progress, wrap_repeats=wrap_repeats)
+        self._new_program = partial(Program, hooks=hooks, wrap_repeats=wrap_repeats)
         self.own = self._new_program(
             private,
             self.releases.own,
@@ -150,19 +151,20 @@ class Programs:
         """Adopt the release and the data of ``other``, even if its state cannot be stored."""
         self.release = other.release
         self.active = self._program_of(other.active.release)
-        self.active.take_over(other.active)
+        self.active.take_over(other.active, other.active.version)
         self.update_own()
 
     def _program_of(self, release: Release | None) -> Program:
         if release is None or self.own.release in (release, None):
             return self.own
-        if release not in self.releases.usable:
+        saved = self.releases.saved_as(release)
+        if saved is None or saved not in self.releases.usable:
             raise MissingRelease(self.releases.explain_missing(release), release.number)
         try:
-            state = self.releases.load(release)
+            state = self.releases.load(saved)
             # Queries run on an earlier release only if it is `readable`.
             needs_mirror = self.is_lazy and self.own.mirror is not None
-            shown = self.releases.load(release) if needs_mirror else None
+            shown = self.releases.load(saved) if needs_mirror else None
             return self._new_program(state, release, shown=shown)
         except Exception as error:
             raise UnsupportedVersion(
@@ -171,8 +173,10 @@ class Programs:
             ) from error
 
     def _migrate_to(self, program: Program) -> None:
+        old = self.active
+        saved = old.release and self.releases.saved_as(old.release)
         try:
-            program.take_over(self.active)
+            program.take_over(old, saved.number if saved else old.version)
         except Exception as error:
             raise UnsupportedVersion(
                 f"the data of an earlier release cannot be migrated: {error}"

@@ -75,11 +75,14 @@ class Releases:
     def __init__(self, kind: type) -> None:
         self.app = app_name_of_class(kind)
         self.is_draft = False
+        self.is_under_test = False
+        """Whether the clusters that run it are discarded afterwards; see ``require_number``."""
+        self._converts_data = hasattr(kind, "migrate")
+        self.converts_commands = hasattr(kind, "migrate_command")
         self.copies: dict[Release, Copy] = {}
         self.code: Code | None = None
         """The running code, if it has source."""
-        is_copy = f".{RELEASES}." in kind.__module__
-        sources = None if is_copy else sources_of(kind)
+        sources = None if original_module(kind.__module__) else sources_of(kind)
         if sources:
             copies = copies_in(sources.folder / RELEASES, sources.home)
             self.copies = {one: copy for one, copy in copies.items() if copy.app == self.app}
@@ -115,24 +118,68 @@ class Releases:
         self.own = None
         self.usable = ()
 
+    def saved_as(self, release: Release) -> Release | None:
+        """Return the saved release with this code, if there is one.
+
+        Code that ran without its folder took itself for release 1, but may have a higher number.
+        """
+        same = (one for one in self.all if one.hash == release.hash)
+        return next((one for one in same if one.number >= release.number), None)
+
+    def require_number(self, stored: Release | None, *, is_volatile: bool) -> None:
+        """Refuse to run unreleased code whose number is only a guess.
+
+        Its folder may be missing or out of date. With too low a number, its data and its commands
+        would later be converted a second time. Only a first version without hooks is safe.
+
+        :param stored: the release in the member's journal
+        :param is_volatile: the member stores nothing, so only its commands can outlast it
+        :raises InvalidState: the code must be released first
+        """
+        if self.own is None or self.own in self.all or self.is_under_test:
+            return
+        endangers_data = not is_volatile and (self.all or self._converts_data)
+        if endangers_data or self.converts_commands:
+            raise InvalidState(
+                self.explain_missing(stored)
+                if stored and stored != self.own
+                else f"{self._unreleased()}. For an experiment, pass draft=True or --draft"
+            )
+
     def explain_missing(self, release: Release) -> str:
         """Explain why a release is not usable, and what to do about it."""
         uses = f"the cluster uses release {release.number} of the app"
-        command = f"wraft release {self.code.state if self.code else 'STATE'}"
-        if release in self.all:
-            return (
-                f"this State has unreleased changes. No data is lost: undo them, or run "
-                f"`{command}`, and restart"
-            )
+        if self.saved_as(release):
+            return self._unreleased()
         if release.number > self.number:
             return f"{uses}, which this program lacks: update it, including its {RELEASES} folder"
+        command, discard = self._command, ""
+        if rivals := " ".join(release_name(o) for o in self.all if o.number >= release.number):
+            discard = f". If no cluster has ever used {rivals}, add `--discard {rivals}`"
+        if self.own and self.own.hash == release.hash:
+            return (
+                f"the cluster uses this code, but it is not in {RELEASES}. No data is lost: run "
+                f"`{command}`{discard}. Then restart"
+            )
         return (
             f"{uses}, which this program lacks: the State was edited, and its earlier code "
-            f"({release_name(release)}) is not in {RELEASES}. No data is lost. To keep the edit, "
-            f"put that code back, run `{command}`, redo the edit, and run it again. For a member "
-            f"that has a data directory, `{command} --from DATA_DIR` does all that. If this is "
-            "an experiment with only one member, pass draft=True or --draft instead"
+            f"({release_name(release)}) is not in {RELEASES}. No data is lost. If that code was "
+            f"released, deploy the current {RELEASES} folder. Otherwise put that code back, and "
+            f"run `{command}`{discard}. Then redo the edit, and release again. For a member that "
+            f"has a data directory, `{command} --from DATA_DIR` does all that. If this is an "
+            "experiment with only one member, pass draft=True or --draft instead"
         )
+
+    def _unreleased(self) -> str:
+        return (
+            f"this State has unreleased changes, or its {RELEASES} folder is missing or out of "
+            "date. No data is lost. If this code was released, deploy that folder with it. "
+            f"Otherwise undo the changes, or run `{self._command}`. Then restart"
+        )
+
+    @property
+    def _command(self) -> str:
+        return f"wraft release {self.code.state if self.code else 'STATE'}"
 
     def load(self, release: Release) -> Any:
         """Import a saved release and return its empty state. Exceptions from its code propagate.
@@ -200,6 +247,12 @@ def app_name_of_class(kind: type) -> str:
 def stored_version(state: object) -> int:
     """Return the version recorded in this State's snapshots and files, which ``migrate`` gets."""
     return releases_of(type(state)).number
+
+
+def original_module(name: str) -> str | None:
+    """Return the module of which a module in a saved release is a copy, or None for any other."""
+    _, _, inside = name.partition(f".{RELEASES}.")
+    return inside.partition(".")[2] or None
 
 
 def releases_in(folder: Path) -> list[Release]:

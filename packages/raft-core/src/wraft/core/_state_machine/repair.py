@@ -70,9 +70,9 @@ def repair(
             _Repair(pace, on_progress).repair_fields(target, source, 0)
             return
         on_shared()
-        _copy_graph(target, source, pace)
+        copy_graph(target, source, pace)
         # If the other reference came from outside, the next repair can be fast again.
-        _copy_graph(source, target, pace)
+        copy_graph(source, target, pace)
 
 
 class _Repair:
@@ -257,11 +257,12 @@ def _is_simple(hint: Any) -> bool:
     return all(type(member) is type and member in SIMPLE for member in members)
 
 
-def _copy_graph(target: Any, source: Any, pace: Pace) -> None:
+def copy_graph(target: Any, source: Any, pace: Pace) -> None:
     """Copy all fields slowly, but with their cycles and the objects that occur twice.
 
     ``deepcopy`` alone would run ``__post_init__`` again, and send no heartbeats.
     """
+    getattr(target, "__dict__", {}).clear()  # It may have cached properties.
     copies: dict[int, Any] = {id(source): target}
     unfilled = [source]
 

@@ -1,6 +1,5 @@
 """Rolls back a failed command without copying the state for every command."""
 
-import logging
 from collections.abc import Callable
 from copy import copy
 from functools import partial
@@ -14,13 +13,9 @@ from wraft.core._state_machine.stored import CommandDecoder
 from wraft.core.errors import StateFailed
 from wraft.core.interfaces import State
 
-_log = logging.getLogger("wraft.core")
-
 _COMMAND_WEIGHT: Final = 256
 """Saving this many bytes takes about as long as applying a simple command."""
 _MIN_WEIGHT: Final = 32 * 1024
-_SLOW_BYTES: Final = 512 * 1024
-"""Loading a state of this size takes about 10 ms."""
 
 
 class SpareCopy:
@@ -99,7 +94,6 @@ class RedoLog:
         self._serializer = serializer
         self._apply = apply
         self._commands = commands
-        self._has_warned = False
         self.reset(serializer.save())
 
     def reset(self, saved: bytes) -> None:
@@ -125,13 +119,6 @@ class RedoLog:
 
         :raises StateFailed: the state is now unknown
         """
-        if len(self._saved) > _SLOW_BYTES and not self._has_warned:
-            self._has_warned = True
-            _log.warning(
-                "each refused command restores a snapshot of %d kB, which is slow. If all commands "
-                "check before they change anything, add `rollback = False` to the State's class",
-                len(self._saved) // 1000,
-            )
         try:
             self._serializer.load(self._saved)
             for redo in self._changes:

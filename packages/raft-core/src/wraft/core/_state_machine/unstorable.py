@@ -19,7 +19,7 @@ from msgspec import UNSET, inspect
 from wraft.core._state_machine.annotations import HasFields, is_array, members_of
 from wraft.core._state_machine.cycles import encode, require_acyclic
 from wraft.core._state_machine.equality import difference
-from wraft.core._state_machine.parts import field_names
+from wraft.core._state_machine.parts import field_names, is_mutable
 from wraft.core._state_machine.stored import StoredKey, as_key, fields_by_name
 from wraft.core._state_machine.values import ValueChanged
 from wraft.core._wire.decoding import MsgpackDecoder
@@ -67,7 +67,8 @@ def export_json(state: Any) -> bytes:
     with suppress(*_ENCODE_ERRORS):
         return msgspec.json.encode(state)
     field_names(type(state))
-    return msgspec.json.encode(_readable(to_stored(state, inspect.type_info(type(state)))))
+    stored = to_stored(state, inspect.type_info(type(state)), Origins())
+    return msgspec.json.encode(_readable(stored))
 
 
 def _readable(value: Any) -> Any:
@@ -83,17 +84,48 @@ def _text(value: object) -> str:
     return str(value).encode(errors="replace").decode()
 
 
-def to_stored(value: Any, kind: inspect.Type) -> Any:
+class Origins:
+    """Keeps an object that a State holds in two places one object, across a migration.
+
+    ``migrate`` gets a separate value for each place, so that editing both converts neither twice.
+    They become one again unless it has replaced one of them, or has made them differ.
+    """
+
+    def __init__(self) -> None:
+        self._origins: dict[int, tuple[int, object]] = {}
+        """By the id of a stored value: the id of its object, and itself, to keep that id unique."""
+        self._restored: dict[int, object] = {}
+
+    def note(self, value: object, stored: object) -> None:
+        """Note that ``value`` was converted to ``stored``."""
+        if stored is not value and is_mutable(type(value)):
+            self._origins[id(stored)] = id(value), stored
+
+    def rejoin(self, stored: object, value: object) -> object:
+        """Return ``value``, or an equal one that was already restored from the same object."""
+        if id(stored) not in self._origins:
+            return value
+        first = self._restored.setdefault(self._origins[id(stored)][0], value)
+        return value if first is value or difference(first, value, "") else first
+
+
+def to_stored(value: Any, kind: inspect.Type, origins: Origins) -> Any:
     """Return a value as ``migrate`` gets it. Parts that break their annotation are unchanged."""
+    stored = _to_stored(value, kind, origins)
+    origins.note(value, stored)
+    return stored
+
+
+def _to_stored(value: Any, kind: inspect.Type, origins: Origins) -> Any:
     for one in members_of(kind):
         if isinstance(one, HasFields) and type(value) is _class_of(one):
-            return _fields_to_stored(value, one)
+            return _fields_to_stored(value, one, origins)
         if isinstance(one, inspect.DictType) and type(value) is dict:
-            keys = [as_key(to_stored(key, one.key_type)) for key in value]
-            items = [to_stored(item, one.value_type) for item in value.values()]
+            keys = [as_key(to_stored(key, one.key_type, origins)) for key in value]
+            items = [to_stored(item, one.value_type, origins) for item in value.values()]
             return _with_keys(value, keys, items)
         if type(value) in _COLLECTIONS.values() and (kinds := _item_types(value, one)) is not None:
-            return [to_stored(item, each) for item, each in zip(value, kinds, strict=False)]
+            return list(map(to_stored, value, kinds, repeat(origins)))
         if type(value) is _scalar_of(one):
             with suppress(*_ENCODE_ERRORS):
                 if not difference(value, MsgpackDecoder(type(value)).decode(encode(value)), ""):
@@ -101,31 +133,35 @@ def to_stored(value: Any, kind: inspect.Type) -> Any:
     return value
 
 
-def _fields_to_stored(value: Any, kind: HasFields) -> Any:
+def _fields_to_stored(value: Any, kind: HasFields, origins: Origins) -> Any:
     tag = getattr(kind, "tag", None)
     stored = {} if tag is None else {getattr(kind, "tag_field", None): tag}
     for field in kind.fields:
         item = value.get(field.name, UNSET) if type(value) is dict else getattr(value, field.name)
         if item is not UNSET:
-            stored[field.encode_name] = to_stored(item, field.type)
+            stored[field.encode_name] = to_stored(item, field.type, origins)
     return list(stored.values()) if is_array(kind) else stored
 
 
-def from_stored(stored: Any, kind: inspect.Type) -> Any:
+def from_stored(stored: Any, kind: inspect.Type, origins: Origins) -> Any:
     """The inverse of ``to_stored``. Exceptions from ``__post_init__`` propagate."""
+    return origins.rejoin(stored, _from_stored(stored, kind, origins))
+
+
+def _from_stored(stored: Any, kind: inspect.Type, origins: Origins) -> Any:
     members = members_of(kind)
     for one in members:
         if isinstance(one, HasFields) and (values := _stored_fields(stored, one)) is not None:
-            return _fields_from_stored(values, one)
+            return _fields_from_stored(values, one, origins)
         if isinstance(one, inspect.DictType) and type(stored) is dict:
-            keys = [from_stored(key, one.key_type) for key in stored]
-            items = [from_stored(item, one.value_type) for item in stored.values()]
+            keys = [from_stored(key, one.key_type, origins) for key in stored]
+            items = [from_stored(item, one.value_type, origins) for item in stored.values()]
             return _with_keys(stored, keys, items)
         if (
             type(stored) in _COLLECTIONS.values()
             and (kinds := _item_types(stored, one)) is not None
         ):
-            return _COLLECTIONS[type(one)](map(from_stored, stored, kinds))
+            return _COLLECTIONS[type(one)](map(from_stored, stored, kinds, repeat(origins)))
     if type(stored) is int and inspect.IntType in map(type, members):
         return stored
     for scalar in filter(None, map(_scalar_of, members)):
@@ -147,9 +183,9 @@ def _stored_fields(stored: Any, kind: HasFields) -> dict[str, Any] | None:
     return {f.encode_name: getattr(stored, f.name) for f in kind.fields if hasattr(stored, f.name)}
 
 
-def _fields_from_stored(stored: dict[str, Any], kind: HasFields) -> Any:
+def _fields_from_stored(stored: dict[str, Any], kind: HasFields, origins: Origins) -> Any:
     present = [field for field in kind.fields if field.encode_name in stored]
-    values = {field.name: from_stored(stored[field.encode_name], field.type) for field in present}
+    values = {one.name: from_stored(stored[one.encode_name], one.type, origins) for one in present}
     made = _class_of(kind)(**values)
     if not hasattr(made, "__post_init__"):
         return made

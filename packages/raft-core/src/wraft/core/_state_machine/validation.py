@@ -16,7 +16,7 @@ import msgspec
 
 from wraft.core._context import Context
 from wraft.core._state_machine.annotations import IMPORT_ADVICE, HasFields, is_pydantic, types_in
-from wraft.core._state_machine.code import Code, module_of
+from wraft.core._state_machine.code import Code
 from wraft.core._state_machine.commands import NEW_ID, UNBOUND, Method, commands_of, queries_of
 from wraft.core._state_machine.cycles import encode
 from wraft.core._state_machine.equality import differing_fields, find_difference
@@ -30,8 +30,8 @@ from wraft.core._state_machine.problems import (
     type_problems,
 )
 from wraft.core._state_machine.reach import class_variables
+from wraft.core._state_machine.release_rules import forbidden_uses
 from wraft.core._state_machine.releases import releases_of
-from wraft.core._state_machine.sources import sources_of
 from wraft.core._state_machine.values import is_exact_number
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core.errors import InvalidState
@@ -345,23 +345,6 @@ def _apply_problems(kind: Any) -> Iterator[Problem]:
 
 # --- what only releases need ----------------------------------------------------------------------
 
-_RELEASE_RULES: Final = {
-    r"^ *(?:from|import) (wraft\.web|wraft import web|js|pyodide|pyscript)\b": (
-        "which exists only in a page. Move that code to the view, so that the State uses neither "
-        "wraft.web nor js"
-    ),
-    r"^ *(?:from|import) (pickle|cloudpickle|dill)\b": (
-        "which finds classes by name and would mix those of different releases. Encode the data "
-        "with msgspec or json instead"
-    ),
-    r"(\b(?:__(?:doc|file|import|module|package|path)__|getdoc|importlib|pkgutil|sys\.modules)\b"
-    r"|__subclasses__|(?<!getLogger\()(?<!\.)__name__(?! == '__main__'))": (
-        "which would behave differently in the saved copy of the State. Write data and text as "
-        "Python constants, and use `import` statements"
-    ),
-}
-"""What a State's code must not contain, and why."""
-
 
 @cache
 def _release_problems(kind: type) -> list[Problem]:
@@ -373,26 +356,12 @@ def _release_problems(kind: type) -> list[Problem]:
 
 def release_problems(kind: type, code: Code) -> Iterator[Problem]:
     """Yield the reasons why a saved copy of this code would evidently not work like it."""
-    never = f"{kind.__name__} could never be updated, because"
-    for path, text in code.files.items():
-        for pattern, reason in _RELEASE_RULES.items():
-            if found := re.search(pattern, text, re.MULTILINE):
-                message = f"{never} it uses {found[1]}, {reason}"
-                yield Problem(kind, "", message, _place_in_source(kind, path, pattern))
+    yield from forbidden_uses(kind, code)
     try:
         inspect.signature(kind).bind()
     except TypeError as error:
-        message = f"{never} a release calls {kind.__name__}() ({error}). Give it a default"
-        yield Problem(kind, "__init__", message)
+        name = kind.__name__
+        message = f"{name} could never be updated, because a release calls {name}() ({error})"
+        yield Problem(kind, "__init__", f"{message}. Give it a default")
     except (NameError, ValueError):
         pass  # It has no signature, or an annotation that is reported elsewhere.
-
-
-def _place_in_source(kind: type, path: str, pattern: str) -> str:
-    """Find a line of the extracted code in the author's file."""
-    sources = sources_of(kind)
-    if sources is None or (file := sources.file_of(module_of(path))) is None:
-        return path
-    lines = sources.read(file).decode(errors="replace").splitlines()
-    numbers = (f":{n}" for n, line in enumerate(lines, 1) if re.search(pattern, line))
-    return f"{file}{next(numbers, '')}"

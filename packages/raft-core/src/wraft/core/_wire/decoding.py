@@ -23,10 +23,12 @@ from typing import (
     Generic,
     Literal,
     NamedTuple,
+    NewType,
     TypeVar,
     Union,
     get_args,
     get_origin,
+    get_type_hints,
     overload,
 )
 from uuid import UUID
@@ -131,21 +133,40 @@ def _exact(kind: Any, above: tuple[type, ...]) -> Any:
         # To find the tag in a map, msgspec skips the fields before it.
         if sum(_is_struct(part) and not part.__struct_config__.array_like for part in parts) < 2:
             return Union[parts]  # noqa: UP007 - of a tuple
-    elif _is_struct(kind) and kind not in above:
-        config = kind.__struct_config__
-        fields = msgspec.structs.fields(kind)
-        return msgspec.defstruct(
-            kind.__name__,
-            [(field.name, _exact(field.type, (*above, kind)), None) for field in fields],
-            rename={field.name: field.encode_name for field in fields},
-            array_like=config.array_like,
-            tag=config.tag,
-            tag_field=config.tag_field,
-            forbid_unknown_fields=True,
-            frozen=True,
-            gc=False,
-        )
+    elif isinstance(kind, NewType):
+        return _exact(kind.__supertype__, above)
+    elif isinstance(kind, type) and kind not in above:
+        return _exact_record(kind, (*above, kind))
     raise TypeError(f"{kind} has no exact form")
+
+
+def _exact_record(kind: Any, above: tuple[type, ...]) -> Any:
+    """Like ``_exact``, for a Struct, a dataclass or another class that has fields."""
+    options: dict[str, Any]
+    if _is_struct(kind):
+        config, fields = kind.__struct_config__, msgspec.structs.fields(kind)
+        hints = {field.encode_name: field.type for field in fields}
+        options = {name: getattr(config, name) for name in ("array_like", "tag", "tag_field")}
+    elif names := [field.name for field in getattr(type_info(kind), "fields", ())]:
+        try:
+            annotations = get_type_hints(kind)
+        except NameError as error:
+            raise TypeError(f"{kind} has no exact form") from error
+        hints = {name: annotations.get(name, Any) for name in names}
+        options = {"array_like": issubclass(kind, tuple)}
+    else:
+        raise TypeError(f"{kind} has no exact form")
+    # The key of a TypedDict need not be an identifier.
+    rename = {f"field_{number}": name for number, name in enumerate(hints)}
+    return msgspec.defstruct(
+        kind.__name__,
+        [(field, _exact(hints[name], above), None) for field, name in rename.items()],
+        rename=rename,
+        forbid_unknown_fields=True,
+        frozen=True,
+        gc=False,
+        **options,
+    )
 
 
 def _is_struct(kind: Any) -> bool:

@@ -9,6 +9,8 @@ from pathlib import Path
 import click
 
 from wraft.core.unstable import (
+    RELEASES,
+    Mode,
     ReleaseError,
     importing_state,
     module_of,
@@ -20,14 +22,19 @@ from wraft.node._errors import UnknownState
 from wraft.node._member.state_loader import load_state
 
 
-def release(name: str, directories: Sequence[Path], discard: Sequence[str], *, amend: bool) -> None:
+def release(name: str, directories: Sequence[Path], discard: Sequence[str], mode: Mode) -> None:
     """Release a State, after restoring the code that these data directories have."""
     try:
         with importing_state(name):  # The checks import the other States in the folder, too.
             state = load_state(name)
             _check_nothing_private(type(state))
             restore_releases(type(state), directories, discard, print)
-            release_state(state, name, print, "amend" if amend else "release")
+            release_state(state, name, print, mode)
+            if mode == "check" and not releases_of(type(state)).is_released:
+                raise ReleaseError(
+                    f"{name} has unreleased changes: run `wraft release {name}`, and commit the "
+                    f"{RELEASES} folder"
+                )
     except (ReleaseError, UnknownState, OSError) as error:
         raise click.ClickException(str(error)) from error
 

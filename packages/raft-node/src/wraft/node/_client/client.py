@@ -26,7 +26,7 @@ from msgspec import DecodeError
 from msgspec.structs import replace
 
 from wraft.core import Call, NoLeader, OutcomeUnknown, RaftError, Stopped, errors
-from wraft.core.interfaces import ApplyState, Command_contra, PauseAwareTransport, Result_co, S_co
+from wraft.core.interfaces import ApplyState, Command_contra, Result_co, S_co
 from wraft.core.unstable import (
     FAILED,
     Codec,
@@ -63,7 +63,6 @@ from wraft.node._service.messages import (
     LeaderChanged,
     NextPage,
     Page,
-    PauseAllowance,
     Rejected,
     SnapshotInstalled,
     Switched,
@@ -204,11 +203,14 @@ class Client(Generic[S_co]):
         self._is_served = False
         self._welcomed: asyncio.Future[None] = loop.create_future()
         kind = type(self._blank)
+        releases = releases_of(kind)
         self._batches = Batches(self._send, Converter(kind, stored_version(self._blank)))
         self._queries = PendingQueries(self._send)
         self._reconnection = Reconnection(
             self._connector,
-            encode(Hello(self._batches.client, self._app, releases_of(kind).own)),
+            encode(
+                Hello(self._batches.client, self._app, releases.own, releases.converts_commands)
+            ),
             on_message=self._on_message,
             on_lost=self._on_lost,
             on_failed=self._on_failed,
@@ -334,7 +336,7 @@ class Client(Generic[S_co]):
         :raises QueryFailed: the query raised another exception or took too long, or no member's
             program has it
         :raises TooLarge: the result exceeds 16 MiB
-        :raises NoLeader: no member answered in time, or the query appears to have blocked one
+        :raises NoLeader: no member answered in time
         :raises PermissionDenied: the token does not allow reading the State
         :raises TypeError: this is not a query of the State, or an argument would change on the way
         """
@@ -385,36 +387,23 @@ class Client(Generic[S_co]):
 
     async def _read(self, ask: Ask) -> bytes:
         self._require_running()
-        reason = "no answer in time"
-        try:
-            async with asyncio.timeout(self._timeout) as limit:
+        reason, limit = "no answer in time", _TimeLimit(self._timeout)
+        while True:
+            try:
+                return await self._ask(ask, limit)
+            except NoLeader as error:
+                reason = str(error)
+            except TimeoutError:
+                if not self._is_served:
+                    reason = f"no member is connected: {self._error}"
+                raise NoLeader(f"{reason}: nothing was read") from None
 
-                def on_page() -> None:
-                    if not limit.expired():
-                        limit.reschedule(asyncio.get_running_loop().time() + self._timeout)
-
-                while True:
-                    try:
-                        return await self._ask(ask, on_page)
-                    except NoLeader as error:
-                        reason = str(error)
-        except _MemberBlocked:
-            raise NoLeader(
-                f"the member stopped responding during {ask.method}, so nothing was read. The "
-                "query was not sent to another member, because it may be the cause. If it "
-                "processes much of the State, make it do less, or keep an index in the State"
-            ) from None
-        except TimeoutError:
-            if not self._is_served:
-                reason = f"no member is connected: {self._error}"
-            raise NoLeader(f"{reason}: nothing was read") from None
-
-    async def _ask(self, ask: Ask, on_page: Callable[[], None] = lambda: None) -> bytes:
+    async def _ask(self, ask: Ask, limit: _TimeLimit | None = None) -> bytes:
         """During a rolling update, look for a member whose program has the query."""
         attempts = count(1)
         while True:
             try:
-                return await self._queries.ask(ask, on_page)
+                return await self._queries.ask(ask, limit)
             except UnknownQuery as error:
                 now = asyncio.get_running_loop().time()
                 if now < self._search_at:
@@ -476,7 +465,6 @@ class Client(Generic[S_co]):
                 self._batches.on_answers(message)
             case LeaderChanged() as change:
                 self._batches.on_leader(change)
-                self._queries.on_leader(change)
                 self._leave_without_leader(change)
             case Rejected(reason):
                 self._fail_connect(ClientRejected(reason))
@@ -485,9 +473,6 @@ class Client(Generic[S_co]):
                 self._batches.on_snapshot_installed()
             case Switched(release):
                 self._batches.on_release(release)
-            case PauseAllowance(seconds):
-                self._reconnection.allow_pauses(seconds)
-                self._queries.on_pause_allowance(seconds)
             case Welcome() as welcome:
                 self._on_welcome(welcome)
 
@@ -535,9 +520,8 @@ class Client(Generic[S_co]):
             # recovers.
             if (is_waiting and self._answers == answers) or self._check_timeout > shortest:
                 answers, started = self._answers, clock()
-                timeout = self._check_timeout + self._reconnection.pause_allowance
                 try:
-                    async with asyncio.timeout(timeout):
+                    async with asyncio.timeout(self._check_timeout):
                         await self._queries.ask(Ask(0, b"", wait=False))
                 except (TimeoutError, NoLeader):
                     if self._answers == answers:
@@ -681,27 +665,28 @@ _ERRORS: Final[dict[str, Callable[[str], Exception]]] = {
 }
 
 
-class _MemberBlocked(Exception):
-    """A member fell silent after it was sent this query."""
+class _TimeLimit:
+    """When a read fails, over all its attempts. Each page of a large answer restarts it."""
+
+    def __init__(self, seconds: float) -> None:
+        self._seconds = seconds
+        self.restart()
+
+    def restart(self) -> None:
+        self.expires = asyncio.get_running_loop().time() + self._seconds
 
 
 @dataclass
 class _PendingQuery:
-    method: str
     message: bytes
     answered: asyncio.Future[bytes]
-    on_page: Callable[[], None]
+    limit: _TimeLimit | None
     needs_leader: bool
-    sent_at: float = 0.0
     pages: bytearray = field(default_factory=bytearray)
 
 
 class PendingQueries:
     """Tracks unanswered queries, and resends them whenever the client connects to a member.
-
-    A member cannot interrupt a single call such as `sorted`, so resending a slow query on a large
-    state would block one member after another. If a member exceeds its pause allowance, a read
-    therefore fails instead, unless its method is known to be fast.
 
     :param send: sends a message to the member, if one is connected
     """
@@ -711,10 +696,8 @@ class PendingQueries:
         self._is_connected = False
         self._numbers = count()
         self._pending: dict[int, _PendingQuery] = {}
-        self._has_leader = True
-        self._pause_allowance = 0.0
-        self._fast_methods: set[str] = set()
-        """The methods that have been answered since the pause allowance last grew."""
+        self._timer: asyncio.TimerHandle | None = None
+        """One for all reads, because a timer for each would take a quarter of their time."""
         self.answers = 0
         """Counts the answers and pages of reads. Watches do not count: they need no leader."""
 
@@ -723,10 +706,10 @@ class PendingQueries:
         """Whether a read is pending."""
         return any(pending.needs_leader for pending in self._pending.values())
 
-    async def ask(self, ask: Ask, on_page: Callable[[], None] = lambda: None) -> bytes:
+    async def ask(self, ask: Ask, limit: _TimeLimit | None = None) -> bytes:
         """Number and send a query, and return its encoded answer.
 
-        :param on_page: called for each page of a large answer
+        :raises TimeoutError: the limit has expired
         :raises NoLeader: the member has found no leader for a while
         :raises Overloaded: too many queries are pending
         :raises TooLarge: the query does not fit in a message
@@ -736,10 +719,12 @@ class PendingQueries:
         if len(message) > PAGE_BYTES:  # It would break every connection that it is resent on.
             raise errors.TooLarge(f"the query has {len(message)} bytes, the limit is {PAGE_BYTES}")
         answered: asyncio.Future[bytes] = asyncio.get_running_loop().create_future()
-        pending = _PendingQuery(ask.method, message, answered, on_page, needs_leader=not ask.wait)
+        pending = _PendingQuery(message, answered, limit, needs_leader=not ask.wait)
         self._pending[number] = pending
+        if limit is not None:
+            self._wake_by(limit.expires)
         if self._is_connected:
-            self._send_query(pending)
+            self._send(message)
         try:
             return await answered
         except asyncio.CancelledError:
@@ -748,37 +733,32 @@ class PendingQueries:
         finally:
             del self._pending[number]
 
-    def _send_query(self, pending: _PendingQuery) -> None:
-        pending.sent_at = pending.answered.get_loop().time()
-        self._send(pending.message)
+    def _wake_by(self, time: float) -> None:
+        if self._timer is None or time < self._timer.when():
+            self._cancel_timer()
+            self._timer = asyncio.get_running_loop().call_at(time, self._expire)
 
-    def on_leader(self, change: LeaderChanged) -> None:
-        """Note whether the member has a leader, without which it runs no query for a read."""
-        self._has_leader = change.leader is not None
+    def _cancel_timer(self) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
 
-    def on_pause_allowance(self, seconds: float) -> None:
-        """Note how long the member's state can keep it busy."""
-        if seconds > self._pause_allowance:
-            self._fast_methods.clear()
-        self._pause_allowance = seconds
+    def _expire(self) -> None:
+        self._timer, now = None, asyncio.get_running_loop().time()
+        for pending in self._pending.values():
+            if pending.limit is None or pending.answered.done():
+                continue
+            if pending.limit.expires <= now:
+                pending.answered.set_exception(TimeoutError())
+            else:
+                self._wake_by(pending.limit.expires)
 
     def on_lost(self) -> None:
         """No member is connected."""
-        if self._is_connected and self._has_leader and self._pause_allowance:
-            for pending in self._pending.values():
-                if self._may_have_blocked(pending):
-                    pending.answered.set_exception(_MemberBlocked())
         self._is_connected = False
-        self._pause_allowance = 0.0
-
-    def _may_have_blocked(self, pending: _PendingQuery) -> bool:
-        is_read = pending.needs_leader and pending.method
-        has_answer = pending.answered.done() or pending.pages
-        if not is_read or has_answer or pending.method in self._fast_methods:
-            return False
-        return pending.answered.get_loop().time() - pending.sent_at > self._pause_allowance
 
     def fail_all(self, error: Callable[[], RaftError]) -> None:
+        self._cancel_timer()
         for pending in self._pending.values():
             if not pending.answered.done():
                 pending.answered.set_exception(error())
@@ -789,7 +769,7 @@ class PendingQueries:
         for pending in self._pending.values():
             pending.pages = bytearray()  # This member may answer from a later state.
             if not pending.answered.done():
-                self._send_query(pending)
+                self._send(pending.message)
 
     def on_answer(self, answer: Answered | ErrorResponse) -> None:
         """Complete a query with its answer or error."""
@@ -798,7 +778,6 @@ class PendingQueries:
             return
         if isinstance(answer, Answered):
             self.answers += pending.needs_leader
-            self._fast_methods.add(pending.method)
             pending.answered.set_result(answer.answer)
         elif answer.refusal:
             pending.answered.set_exception(command_failure(answer.refusal))
@@ -813,9 +792,9 @@ class PendingQueries:
         if pending is not None and not pending.answered.done():
             self.answers += pending.needs_leader
             pending.pages += page.data
-            pending.on_page()
+            if pending.limit is not None:
+                pending.limit.restart()
             if page.is_last:
-                self._fast_methods.add(pending.method)
                 pending.answered.set_result(bytes(pending.pages))
 
 
@@ -858,8 +837,6 @@ class Reconnection:
     on_failed: Callable[[OSError], None]
     error: str = ""
     """Why the latest connection has ended, or could not be made."""
-    pause_allowance: float = 0.0
-    """How much longer the connected member has asked its clients to wait for it."""
     _connection: Connection | None = None
     _ended: asyncio.Future[str] | None = None
 
@@ -867,13 +844,6 @@ class Reconnection:
         """Send a message, if a member is connected. Disconnect if the send buffer is full."""
         if self._connection is not None and not self._connection.send(message):
             self.leave("it reads too slowly")
-
-    def allow_pauses(self, seconds: float) -> None:
-        """Wait this much longer before leaving the connected member for its silence."""
-        self.pause_allowance = seconds
-        connection: object = self._connection
-        if isinstance(connection, PauseAwareTransport):  # A local socket has no timeout.
-            connection.allow_pauses(seconds)
 
     def leave(self, reason: str) -> None:
         """Switch to another member, ignoring any further messages from this one."""
@@ -912,7 +882,6 @@ class Reconnection:
             _log.info("the client is disconnecting from its member: %s", self.error)
         finally:
             self._connection = self._ended = None
-            self.pause_allowance = 0.0
             connection.close("the client has left")
             self.on_lost()
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections import deque
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from math import inf
 from time import monotonic
@@ -48,7 +49,6 @@ from wraft.node._service.messages import (
     LeaderChanged,
     NextPage,
     Page,
-    PauseAllowance,
     Propose,
     Rejected,
     SnapshotInstalled,
@@ -222,16 +222,19 @@ class _Gate:
             served.serve_until(min(lease_ends, monotonic() + seconds_left))
 
 
-def _why_rejected(hello: Hello, state: object) -> str | None:
+def _why_rejected(hello: Hello, state: object, *, is_draft: bool) -> str | None:
     if hello.app != (own := app_name_of(state)):
         return f"the state of this member is {own}, not {hello.app}"
     releases = releases_of(type(state))
     release = hello.release
-    is_unknown = release and release.number < releases.number and release not in releases.all
-    if is_unknown and hasattr(state, "migrate_command"):
+    if is_draft or release is None or release in (*releases.all, releases.own):
+        return None
+    # A client without its current folder has too low a number. A higher one may be a new release.
+    is_converted_here = releases.converts_commands and release.number < releases.number
+    if is_converted_here or (hello.converts_commands and release.number <= releases.number):
         return (
             f"this client's {own} is none of the releases, so its commands could be converted "
-            "wrongly: give it released code, together with the saved releases"
+            "wrongly: give it released code, together with the current _releases folder"
         )
     return None
 
@@ -239,6 +242,12 @@ def _why_rejected(hello: Hello, state: object) -> str | None:
 def _leader_for_clients(status: Status) -> str | None:
     """A lagging member cannot answer queries, so it reports no leader to make its clients leave."""
     return None if status.node_id in status.peers.lagging_members else status.leader
+
+
+class _Read(msgspec.Struct, frozen=True):
+    ask: Ask
+    reserved: int
+    """See `Budget.reserve`."""
 
 
 class ServedClient:
@@ -266,6 +275,9 @@ class ServedClient:
         self._has_read = False
         """Whether this member is known to have everything that the client saw elsewhere."""
         self._queries: dict[int, asyncio.Task[None]] = {}
+        self._next_reads: deque[_Read] = deque()
+        """The reads that will share the next confirmation of the leader."""
+        self._reading: set[asyncio.Task[None]] = set()
         self._sending = asyncio.Lock()
         self._paging = asyncio.Lock()
         self._page_received = asyncio.Event()
@@ -315,7 +327,7 @@ class ServedClient:
         self._server.served.discard(self)
         if self._port is not None:
             self._port.close()
-        for task in self._queries.values():
+        for task in *self._queries.values(), *self._reading:
             task.cancel()
 
     # --- what the client sends --------------------------------------------------------------------
@@ -341,7 +353,9 @@ class ServedClient:
             case Hello(client, _, release) as hello if (
                 self._port is None and self._node is not None
             ):
-                if reason := _why_rejected(hello, self._server.state):
+                status = self._node.status()
+                is_draft = status.state.is_draft
+                if reason := _why_rejected(hello, self._server.state, is_draft=is_draft):
                     self.send(Rejected(reason))
                     return
                 own = releases_of(type(self._server.state))
@@ -350,12 +364,15 @@ class ServedClient:
                     session_name(self.caller.id, client), self
                 )
                 self.send(Welcome(port.proposed_at, port.release, *port.cluster, self.caller.id))
-                self.send(LeaderChanged(_leader_for_clients(self._node.status())))
+                self.send(LeaderChanged(_leader_for_clients(status)))
             case Propose(request, batch) if self._port is not None:
                 if not self.caller.id or self._admit(self._port, request, batch):
                     self._port.propose(request, batch)
             case Ask() as ask if self._port is not None and self._node is not None:
-                self._start(ask.number, len(data), self._answer(self._node, ask))
+                if ask.wait:
+                    self._start(ask.number, len(data), self._watch(self._node, ask))
+                else:
+                    self._add_read(self._node, ask, len(data))
             case Call(number, request):
                 self._start(number, len(data), self._respond(number, request))
             case Forget(number):
@@ -411,31 +428,69 @@ class ServedClient:
         if self._is_closing:
             self.close("this member is stopping")
 
-    async def _answer(self, node: Node[Any], ask: Ask) -> None:
+    def _add_read(self, node: Node[Any], ask: Ask, size: int) -> None:
+        """Reads that arrive together share a task, because that costs more than most queries."""
+        reads = self._next_reads
+        try:
+            reads.append(_Read(ask, self._budget.reserve(size)))
+        except Overloaded as error:
+            self.send(_error_response(ask.number, error))
+            return
+        if len(reads) > 1:
+            return
+        self._reading.add(task := asyncio.create_task(self._answer_reads(node, reads)))
+
+        def forget(_: object) -> None:
+            self._reading.discard(task)
+            while reads:
+                self._budget.release(reads.pop().reserved)
+
+        task.add_done_callback(forget)
+
+    async def _answer_reads(self, node: Node[Any], reads: deque[_Read]) -> None:
+        self._next_reads = deque()  # A later read needs a later confirmation.
+        failure = None
+        try:
+            await self._budget.run(self._confirm_leader(node), self._turns)
+        except RaftError as error:
+            failure = error
+        while reads:
+            ask = reads[0].ask
+            await self._answer(ask.number, self._run_read(ask, failure))
+            self._budget.release(reads.popleft().reserved)
+
+    async def _run_read(self, ask: Ask, failure: RaftError | None) -> bytes:
+        if ask.query:
+            self.caller.check_read()
+        if failure is not None:
+            raise failure.with_traceback(None)
+        queries = cast("Queries", self._server.queries)
+        return queries.answer(ask, is_older=self._is_older) if ask.query else b""
+
+    async def _watch(self, node: Node[Any], ask: Ask) -> None:
+        async def wait_for_change() -> bytes:
+            self.caller.check_read()
+            if not self._has_read:
+                await self._confirm_leader(node)
+            queries = cast("Queries", self._server.queries)
+            return await queries.wait_for_change(ask, is_older=self._is_older)
+
+        await self._answer(ask.number, wait_for_change())
+
+    async def _confirm_leader(self, node: Node[Any]) -> None:
+        await node.admin.confirm_leader()
+        self._has_read = True
+
+    async def _answer(self, number: int, work: Coroutine[Any, Any, bytes]) -> None:
         response = None
         try:
-            await self._send_answer(
-                ask.number, await self._budget.run(self._run_query(node, ask), self._turns)
-            )
+            await self._send_answer(number, await self._budget.run(work, self._turns))
         except (Stopped, StateFailed) as error:
             self.close_for(error)  # Another member can answer.
         except (RaftError, ValueError) as error:
-            response = _error_response(ask.number, error)
+            response = _error_response(number, error)
         if response is not None:  # As in `_respond`.
             await self._send_when_possible(response)
-
-    async def _run_query(self, node: Node[Any], ask: Ask) -> bytes:
-        if not ask.query:
-            await node.admin.confirm_leader()
-            return b""
-        self.caller.check_read()
-        queries = cast("Queries", self._server.queries)
-        if not ask.wait or not self._has_read:
-            await node.admin.confirm_leader()
-            self._has_read = True
-        if ask.wait:
-            return await queries.wait_for_change(ask, is_older=self._is_older)
-        return queries.answer(ask, is_older=self._is_older)
 
     async def _send_answer(self, number: int, data: bytes) -> None:
         self._budget.unsent_bytes += len(data)
@@ -477,9 +532,6 @@ class ServedClient:
 
     def on_snapshot_installed(self) -> None:
         self.send(SnapshotInstalled())
-
-    def on_pause_allowance(self, seconds: int) -> None:
-        self.send(PauseAllowance(seconds))
 
     def on_release(self, number: int) -> None:
         self.send(Switched(number))

@@ -24,6 +24,8 @@ class Hello(msgspec.Struct, frozen=True, array_like=True, tag=1):
     """The name of the client's State, which must be the member's."""
     release: Release | None = None
     """The release of the client's code."""
+    converts_commands: bool = False
+    """Whether that code has `migrate_command`."""
 
 
 class Propose(msgspec.Struct, frozen=True, array_like=True, tag=2, gc=False):
@@ -48,7 +50,7 @@ class Ask(msgspec.Struct, frozen=True, array_like=True, tag=3):
 
 
 class Forget(msgspec.Struct, frozen=True, array_like=True, tag=4):
-    """The client is no longer waiting for this answer."""
+    """The client is no longer waiting for this answer. A read may still get one."""
 
     number: Count
 
@@ -154,12 +156,6 @@ class Switched(msgspec.Struct, frozen=True, array_like=True, tag=9):
     release: Count
 
 
-class PauseAllowance(msgspec.Struct, frozen=True, array_like=True, tag=10):
-    """The state is so large that the member may be silent for this much longer than usual."""
-
-    seconds: Count
-
-
 FromMember: TypeAlias = (
     Welcome
     | LeaderChanged
@@ -171,7 +167,6 @@ FromMember: TypeAlias = (
     | ErrorResponse
     | Rejected
     | Switched
-    | PauseAllowance
 )
 
 encode: Final = msgspec.msgpack.Encoder().encode

@@ -10,13 +10,16 @@ import sys
 from collections.abc import Sequence
 from importlib import resources
 from pathlib import Path
-from typing import Any, Final
+from typing import TYPE_CHECKING, Any, Final
 
 import click
 
 from wraft.cli import Lazy
 from wraft.cli.unstable.options import PORT, Command, hide_secrets, option
 from wraft.web._tools.builder import BuildError
+
+if TYPE_CHECKING:
+    from wraft.core.unstable import Mode
 
 
 class _Group(click.Group):
@@ -72,7 +75,7 @@ def dev(folder: Path, port: int | None, *, no_open: bool) -> None:
         print()
 
 
-def release(name: str, sites: Sequence[Path], discard: Sequence[str], *, amend: bool) -> None:
+def release(name: str, sites: Sequence[Path], discard: Sequence[str], mode: Mode) -> None:
     """Run `wraft release` for an app."""
     from wraft.web._tools.builder import (  # noqa: PLC0415  (it needs an extra)
         history,
@@ -82,8 +85,11 @@ def release(name: str, sites: Sequence[Path], discard: Sequence[str], *, amend: 
 
     try:
         app = project.read_app(project.find_app(name, project.find_root(Path.cwd())))
-        history.restore(app, sites, discard, print)
-        inspection.release_app(app, print, "amend" if amend else "release")
+        if mode == "check":
+            history.check_history(app, None, print)
+        else:
+            history.restore(app, sites, discard, print)
+        inspection.release_app(app, print, mode)
     except BuildError as error:
         raise click.ClickException(str(error)) from error
 

@@ -87,11 +87,6 @@ class CombinedTransport:
         for choose_peers in self._optional("choose_peers"):
             choose_peers(needed, accept_others=accept_others)
 
-    def allow_pauses(self, seconds: float) -> None:
-        """Wait longer for silent peers. See wraft.core's `PauseAwareTransport`."""
-        for allow_pauses in self._optional("allow_pauses"):
-            allow_pauses(seconds)
-
     async def start(
         self,
         node_id: str,

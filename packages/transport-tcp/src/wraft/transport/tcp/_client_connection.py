@@ -63,7 +63,8 @@ class ClientConnection:
             on_ended=self._ended,
             on_incarnation_frame=lambda *_: None,
         )
-        self._pause_allowance = 0.0
+        self.tick = self._protocol.tick
+        """Call it with the time every `ping_interval` seconds."""
         self.send = self._protocol.send
         """Send a message. Returns False if it is too large, the queue is full, or the connection
         has ended."""
@@ -75,14 +76,6 @@ class ClientConnection:
     def memory(self) -> int:
         """Bytes that are buffered in both directions."""
         return self._protocol.memory + len(self._connection.unparsed)
-
-    def tick(self, now: float) -> None:
-        """Check the connection. Call this every `ping_interval` seconds."""
-        self._protocol.tick(now, self._pause_allowance)
-
-    def allow_pauses(self, seconds: float) -> None:
-        """Wait this much longer than `dead_after` if the other end is silent."""
-        self._pause_allowance = seconds
 
     def close(self, reason: str) -> None:
         """End the connection, and tell the other end the reason. Idempotent."""

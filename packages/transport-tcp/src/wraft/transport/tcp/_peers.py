@@ -137,7 +137,7 @@ class TcpPeers(PeerTable[Peering]):  # type: ignore[type-var]
         """Run the periodic checks of all connections."""
         for peering in list(self.current.values()):
             if self.wants(peering):
-                peering.protocol.tick(now, self.pause_allowance)
+                peering.protocol.tick(now)
             else:
                 self.drop(peering, LossReason.UNNEEDED, "neither member needs the connection")
 

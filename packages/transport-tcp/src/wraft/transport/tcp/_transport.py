@@ -111,11 +111,6 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
             given = (Address(self._listen.host, self.port),)
         return OwnAddresses(tuple(map(str, given)), self.port)
 
-    def allow_pauses(self, seconds: float) -> None:
-        """Wait longer for silent peers. See wraft.core's `PauseAwareTransport`."""
-        if self._mesh is not None:
-            self._mesh.table.pause_allowance = seconds
-
     def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
         """Connect to some peers only. See wraft.core's `SelectiveTransport`."""
         self._interest.choose(needed, accept_others=accept_others)

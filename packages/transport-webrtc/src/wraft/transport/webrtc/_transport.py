@@ -112,11 +112,6 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC):
         self.exclude_peers(self._excluded)
         self._mesh.start()
 
-    def allow_pauses(self, seconds: float) -> None:
-        """Wait longer for silent peers. See wraft.core's `PauseAwareTransport`."""
-        if self._mesh is not None:
-            self._mesh.allow_pauses(seconds)
-
     def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
         """Connect only to some peers. Two members connect if either needs it and both accept.
 

@@ -191,11 +191,15 @@ def reconfigure(raft: RaftState, leadership: Leadership) -> None:
             grown = next_configuration(raft, leadership, sorted(ready))
         if grown is not None:
             append(raft, leadership, grown)
-        _switch_release(raft, leadership)
+        switch_release(raft, leadership)
         _set_quota(raft, leadership)
 
 
-def _switch_release(raft: RaftState, leadership: Leadership) -> None:
+def switch_release(raft: RaftState, leadership: Leadership) -> None:
+    """Switch to the release that the members offer, if any.
+
+    This changes no quorum, so it need not wait until the leader has committed an entry of its term.
+    """
     configuration = raft.configuration
     # A closed cluster keeps its release, so that all members start its successor with the same.
     if raft.commit_index < raft.configuration_index or configuration.is_closed:

@@ -39,11 +39,11 @@ def record_of(app: App) -> str:
     )
 
 
-def check_history(app: App, site: Path, say: Say) -> None:
+def check_history(app: App, site: Path | None, say: Say) -> None:
     """:raises BuildError: the app lacks a release that git or this site has"""
     for place, option, lost in (
         ("the git history", "", _lost_in_git(app, say)),
-        (site, f" --from {site}", _lost_in_site(app, site)),
+        (site, f" --from {site}", _lost_in_site(app, site) if site else {}),
     ):
         if names := " ".join(sorted({name.split("/")[2] for name in lost})):
             raise BuildError(

@@ -210,17 +210,15 @@ class PeerProtocol:
             self._liveness.received = True
             self._transmit(encode(self._handshake.hello))
 
-    def tick(self, now: float, pause_allowance: float = 0.0) -> None:
+    def tick(self, now: float) -> None:
         """End a round: repeat the hello, ping a silent peer, or disconnect a dead one."""
         if self._state not in {_State.HANDSHAKE, _State.CONNECTED}:
             return
         self._fill_channel()
-        verdict = self._liveness.end_round(now, pause_allowance)
+        verdict = self._liveness.end_round(now)
         self._rounds += 1
         if verdict is Verdict.DEAD:
-            silence = (
-                f"nothing received for {self._settings.dead_after + pause_allowance:g} seconds"
-            )
+            silence = f"nothing received for {self._settings.dead_after:g} seconds"
             self.end(LossReason.SILENT, silence)
         elif not self.connected:
             self._transmit(encode(self._handshake.hello))
@@ -429,14 +427,12 @@ class Liveness:
         self._silent_rounds = 0
         self._was_late = False
 
-    def end_round(self, now: float, pause_allowance: float = 0.0) -> Verdict:
+    def end_round(self, now: float) -> Verdict:
         """Judge the time since the last call. Call it every `interval` seconds.
 
         A peer is dead after two pings and `dead_after` seconds without an answer. A call that is
         much too late means that this process was suspended, and the count starts again. But if the
         call before was late too, the round counts: the timers of this process are just slow.
-
-        :param pause_allowance: seconds to add to `dead_after`
         """
         late = now - self._last > 2.5 * self._interval
         resumed = late and not self._was_late
@@ -450,7 +446,7 @@ class Liveness:
         if resumed:
             self._silent_rounds = 0
             self._since = now
-        if self._silent_rounds >= 2 and now - self._since >= self._dead_after + pause_allowance:
+        if self._silent_rounds >= 2 and now - self._since >= self._dead_after:
             return Verdict.DEAD
         self._silent_rounds += 1
         return Verdict.PING

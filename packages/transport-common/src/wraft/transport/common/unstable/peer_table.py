@@ -42,8 +42,6 @@ class PeerTable(Generic[PeeringT]):
     """The connections that are ready for messages."""
     current: dict[str, PeeringT] = field(default_factory=dict)
     """The connections in use, including those that are still in their handshake."""
-    pause_allowance: float = 0.0
-    """Seconds to add to `settings.dead_after`."""
 
     def stats(self) -> dict[str, PeerStats]:
         """Return statistics about all connections in use."""

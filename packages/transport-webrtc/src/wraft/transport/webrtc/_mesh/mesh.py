@@ -118,10 +118,6 @@ class Mesh:
             introducer.connect()
         self._schedule()
 
-    def allow_pauses(self, seconds: float) -> None:
-        """Wait longer for silent peers. See wraft.core's `PauseAwareTransport`."""
-        self._table.pause_allowance = seconds
-
     def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
         """Connect to these peers only: see `MeshTransport.choose_peers`."""
         actions = self._negotiator.choose(self._clock(), needed, accept_others=accept_others)

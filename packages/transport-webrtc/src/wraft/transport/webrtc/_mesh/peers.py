@@ -159,7 +159,7 @@ class WebRTCPeers(PeerTable[Peering]):
             return
         self.deadline = now + self.settings.ping_interval
         for peering in [*self.current.values(), *self._attempts.values()]:
-            peering.protocol.tick(now, self.pause_allowance)
+            peering.protocol.tick(now)
         if not self.current and not self._attempts:
             self.deadline = None
 

@@ -30,7 +30,7 @@ _ENTRY_OVERHEAD: Final = 32
 _TIMER_OVERHEAD: Final = 128
 ClaimId: TypeAlias = Annotated[str, Meta(max_length=32)]
 Kind: TypeAlias = Literal['lock', 'queue']
-Item: TypeAlias = tuple[int, str]
+Item: TypeAlias = tuple[int, str, int]
 Line: TypeAlias = dict[str, None]
 
 class Entry(Struct, frozen=True, array_like=True, gc=False):
@@ -45,6 +45,7 @@ class Holder(Struct, frozen=True):
 class Grant(Struct, frozen=True):
     token: int
     value: str = ''
+    attempts: int = 0
 Progress: TypeAlias = Grant | Literal['waiting', 'gone']
 
 class ClaimRecord(Struct):
@@ -150,7 +151,7 @@ class Coordination(Struct):
 
     @command
     def enqueue(self, _context: Context, queue: str, value: str) -> None:
-        heappush(self.queues.setdefault(queue, []), (self._next_revision(), value))
+        heappush(self.queues.setdefault(queue, []), (self._next_revision(), value, 0))
         self.data_bytes += _item_size(queue, value)
         self._grant_item(queue)
 
@@ -191,7 +192,7 @@ class Coordination(Struct):
         return True
 
     @command
-    def release(self, context: Context, claim_id: ClaimId) -> bool:
+    def release(self, context: Context, claim_id: ClaimId, *, was_used: bool=True) -> bool:
         claim = self.claims.pop(claim_id, None)
         if claim is None:
             self.withdrawn[claim_id] = None
@@ -204,7 +205,7 @@ class Coordination(Struct):
             _leave(self.locks, claim.name, claim_id)
             self._grant_lock(claim.name)
         elif claim.token:
-            self._return_item(claim)
+            self._return_item(claim, has_failed=was_used)
             self._grant_item(claim.name)
         else:
             _leave(self.workers, claim.name, claim_id)
@@ -217,7 +218,10 @@ class Coordination(Struct):
             return 'gone'
         if not claim.token:
             return 'waiting'
-        return Grant(claim.token, '' if claim.item is None else claim.item[1])
+        if claim.item is None:
+            return Grant(claim.token)
+        _, value, failures = claim.item
+        return Grant(claim.token, value, failures + 1)
 
     @query
     def holder(self, name: str) -> Holder | None:
@@ -242,14 +246,18 @@ class Coordination(Struct):
             if not self.queues[queue]:
                 del self.queues[queue]
 
-    def _return_item(self, claim: ClaimRecord) -> None:
-        if claim.item is not None:
-            heappush(self.queues.setdefault(claim.name, []), claim.item)
+    def _return_item(self, claim: ClaimRecord, *, has_failed: bool) -> None:
+        if claim.item is None:
+            return
+        _, value, failures = item = claim.item
+        if has_failed:
+            item = (self._next_revision(), value, failures + 1)
+        heappush(self.queues.setdefault(claim.name, []), item)
 
     def on_forced(self, forced_at: int) -> None:
         self.revision = max(self.revision, forced_at)
         for claim in self.claims.values():
-            self._return_item(claim)
+            self._return_item(claim, has_failed=False)
         self.claims.clear()
         self.locks.clear()
         self.workers.clear()

@@ -1,0 +1,406 @@
+"""Each mistake in an update gets advice, and following it literally leaves the data correct."""
+
+import re
+import shutil
+import sys
+from collections.abc import AsyncIterator, Iterator
+from contextlib import asynccontextmanager
+from importlib import import_module, invalidate_caches
+from pathlib import Path
+from random import Random
+from typing import Any
+
+import pytest
+
+from tests.headless.processes import Result, wraft
+from tests.unit.core.releases import builds_in
+from wraft.core import Config, Node, Refused
+from wraft.core.errors import InvalidState, StateFailed
+from wraft.node import Client, ClientRejected, Member
+from wraft.node.testing import LocalCluster
+from wraft.transport.common import Durability, new_key
+
+pytestmark = pytest.mark.real_clock
+
+STATE = "generated_bank:Bank"
+EUROS = """
+from msgspec import Struct
+from wraft.core import Refused, command, query
+
+class Overdrawn(Refused):
+    pass
+
+class Bank(Struct):
+    balance: int = 0
+    # fields
+
+    @command
+    def pay(self, amount: int) -> int:
+        if self.balance + amount < 0:
+            raise Overdrawn("Not enough money.")
+        self.balance += amount
+        return self.balance
+
+    @query
+    def total(self, at_least: int = 0) -> int:
+        if self.balance < at_least:
+            raise Overdrawn("Not enough money.")
+        return self.balance
+"""
+MIGRATE = """
+    @staticmethod
+    def migrate(data, version):
+        if version < 2:
+            data["balance"] *= 100
+        return data
+"""
+MIGRATE_COMMAND = """
+    @staticmethod
+    def migrate_command(command, version):
+        if version < 2:
+            command["amount"] *= 100
+        return command
+"""
+CENTS = EUROS + MIGRATE + MIGRATE_COMMAND
+
+
+def with_field(source: str, name: str = "note") -> str:
+    return source.replace("# fields", f"{name}: str = ''\n    # fields")
+
+
+class Project:
+    """A State in one module, and the data directory of the only member that runs it."""
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self.releases = folder / "_releases"
+        self.data = folder / "data"
+        self._key = new_key(Durability.DISK)
+        self._is_initialized = False
+
+    def edit(self, source: str) -> None:
+        (self.folder / "generated_bank.py").write_text(source)
+
+    def load(self) -> Any:
+        """Import the State as a new process would."""
+        for module in [one for one in sys.modules if one.startswith("generated_bank")]:
+            del sys.modules[module]
+        invalidate_caches()
+        return import_module("generated_bank").Bank
+
+    def run(self, command: str) -> Result:
+        self.load()
+        return wraft(*command.replace("DATA_DIR", str(self.data)).split()[1:])
+
+    def release(self, *sources: str) -> None:
+        for source in sources:
+            self.edit(source)
+            self.follow(f"`wraft release {STATE}`")
+
+    def follow(self, advice: str, option: str = "") -> None:
+        """Run the `wraft release` that the advice quotes, with this option if it quotes one."""
+        quoted = re.findall(r"`([^`]+)`", advice)
+        command = next(one for one in quoted if one.startswith("wraft release"))
+        if option:
+            found = next(one for one in quoted if option in one)
+            command = found if found.startswith("wraft") else f"{command} {found}"
+        result = self.run(command)
+        assert result.code == 0, result
+
+    @asynccontextmanager
+    async def packaged(self, *, with_releases: int) -> AsyncIterator[None]:
+        """Within this block, only the first releases are deployed."""
+        saved = self.releases.rename(self.folder / "saved")
+        for number in range(1, with_releases + 1):
+            (copy,) = saved.glob(f"r{number}_*")
+            shutil.copytree(copy, self.releases / copy.name)
+        try:
+            yield
+        finally:
+            shutil.rmtree(self.releases, ignore_errors=True)
+            saved.rename(self.releases)
+
+    @asynccontextmanager
+    async def running(self) -> AsyncIterator[Node[Any]]:
+        state, config = self.load()(), Config(target_size=1)
+        async with Member(
+            state, self._key, listen="127.0.0.1:0", data_directory=self.data, config=config
+        ) as member:
+            if not self._is_initialized:
+                await member.init(alone=True)
+                self._is_initialized = True
+            yield member.node
+
+    async def pay(self, amount: int) -> Any:
+        """Start the member, and return the balance after its first command."""
+        async with self.running() as node:
+            return await node.propose(type(node.state).pay(amount))
+
+    async def error(self) -> str:
+        with pytest.raises((InvalidState, StateFailed)) as raised:
+            await self.pay(0)
+        return str(raised.value)
+
+
+@pytest.fixture
+def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Project]:
+    monkeypatch.setattr(sys, "dont_write_bytecode", True)  # An edit may keep the size and time.
+    with builds_in(tmp_path):
+        yield Project(tmp_path)
+
+
+# --- a missing or stale folder --------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("hooks", [MIGRATE, MIGRATE_COMMAND])
+@pytest.mark.parametrize("deployed", [0, 1])
+async def test_code_that_converts_does_not_start_without_its_release(
+    project: Project, hooks: str, deployed: int
+) -> None:
+    project.release(EUROS, EUROS + hooks)
+    async with project.packaged(with_releases=deployed):
+        assert "deploy that folder with it" in await project.error()
+    assert await project.pay(1999) == 1999
+    project.release(with_field(EUROS + hooks))
+    assert await project.pay(0) == 1999
+
+
+@pytest.mark.parametrize("hook", [MIGRATE, MIGRATE_COMMAND])
+@pytest.mark.parametrize("deployed", [0, 1])
+async def test_releasing_in_an_incomplete_folder_is_refused(
+    project: Project, hook: str, deployed: int
+) -> None:
+    project.release(EUROS, with_field(EUROS), with_field(EUROS) + hook.replace("< 2", "< 3"))
+    async with project.packaged(with_releases=deployed):
+        refused = project.run(f"wraft release {STATE}")
+    assert refused.code == 1
+    assert "from version control" in refused.error
+
+
+@pytest.mark.parametrize("restores", [False, True])
+async def test_code_that_ran_without_its_folder_keeps_its_number(
+    project: Project, restores: bool
+) -> None:
+    """Release 2 began to count cents, but only release 3 converts the euros of release 1."""
+    project.release(EUROS, with_field(EUROS))
+    async with project.packaged(with_releases=0):
+        assert await project.pay(1999) == 1999
+    project.release(with_field(CENTS))
+    if restores:
+        project.follow(f"`wraft release {STATE} --from DATA_DIR`")
+    assert sorted(one.name[:2] for one in project.releases.glob("r*")) == ["r1", "r2", "r3"]
+    assert await project.pay(1) == 2000
+    assert await project.pay(1) == 2001
+
+
+async def test_a_running_cluster_survives_a_deployment_without_the_folder(project: Project) -> None:
+    project.release(EUROS)
+    await project.pay(19)
+    project.release(CENTS)
+    for balance in 1901, 1902:  # before and after the switch
+        async with project.packaged(with_releases=0):
+            assert "_releases folder" in await project.error()
+        assert await project.pay(1) == balance
+
+
+@pytest.mark.parametrize(
+    "seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.nightly) for seed in range(2, 20))]
+)
+async def test_no_series_of_incomplete_deployments_converts_money_twice(
+    project: Project, seed: int
+) -> None:
+    rng, source, balance, unit = Random(seed), EUROS, 0, 1
+    converting = rng.randint(2, 4)
+    for number in range(1, 6):
+        source = with_field(source, f"note_{number}")
+        if number == converting:
+            source += (MIGRATE + MIGRATE_COMMAND).replace("< 2", f"< {number}")
+            balance, unit = 100 * balance, 100
+        project.release(source)
+        if number < 5 and rng.random() < 0.4:
+            continue  # Nobody deploys it.
+        async with project.packaged(with_releases=rng.randrange(number)):
+            try:
+                assert await project.pay(unit) == balance + unit
+            except (InvalidState, StateFailed):
+                pass
+            else:
+                balance += unit
+        if number == 5 or rng.random() < 0.5:
+            balance += unit
+            assert await project.pay(unit) == balance
+
+
+async def test_a_client_without_its_folder_is_rejected(project: Project) -> None:
+    project.release(EUROS)
+    async with project.running():
+        project.release(CENTS)
+        async with project.packaged(with_releases=0):
+            client = Client(project.load(), data_directory=project.data)
+            with pytest.raises(ClientRejected, match="current _releases folder"):
+                await client.__aenter__()
+
+
+async def test_tests_and_drafts_run_unreleased_code(project: Project) -> None:
+    project.release(EUROS)
+    project.edit(CENTS)
+    bank = project.load()
+    async with Node(bank()) as draft:
+        assert await draft.propose(bank.pay(1)) == 1
+    async with LocalCluster(bank, size=1, directory=project.data) as cluster:
+        assert await (await cluster.client()).propose(bank.pay(1)) == 1
+
+
+# --- editing first --------------------------------------------------------------------------------
+
+
+async def test_the_first_command_after_a_release_runs_the_new_code(project: Project) -> None:
+    project.release(EUROS)
+    assert await project.pay(2) == 2
+    project.edit(EUROS.replace("+= amount", "+= 100 * amount"))
+    project.follow(await project.error())
+    assert await project.pay(1) == 102
+
+
+@pytest.mark.parametrize("source", [with_field(EUROS), CENTS], ids=["field", "hooks"])
+@pytest.mark.parametrize("remedy", ["--from", "put that code back"])
+async def test_an_edit_without_any_release_is_kept(
+    project: Project, source: str, remedy: str
+) -> None:
+    project.edit(EUROS)
+    await project.pay(19)
+    project.edit(source)
+    advice = await project.error()
+    assert remedy in advice
+    if remedy == "--from":
+        project.follow(advice, remedy)
+    else:
+        project.edit(EUROS)
+        project.follow(advice)
+        project.release(source)
+    assert await project.pay(0) == (1900 if source == CENTS else 19)
+
+
+@pytest.mark.parametrize(
+    "edit, option", [(EUROS.replace("money", "funds"), ""), (with_field(EUROS), "--discard")]
+)
+async def test_the_old_code_is_recognized_after_only_its_edit_was_released(
+    project: Project, edit: str, option: str
+) -> None:
+    project.edit(EUROS)
+    await project.pay(19)
+    project.release(edit)
+    assert "put that code back" in await project.error()
+    project.edit(EUROS)
+    advice = await project.error()
+    assert "put that code back" not in advice
+    project.follow(advice, option)
+    assert await project.pay(1) == 20
+    project.release(edit)
+    assert await project.pay(1) == 21
+
+
+async def test_a_migration_cannot_be_the_first_release(project: Project) -> None:
+    project.edit(EUROS)
+    await project.pay(19)
+    project.edit(CENTS)
+    refused = project.run(f"wraft release {STATE}")
+    assert "there is no earlier release" in refused.error
+    project.follow(f"`wraft release {STATE}`: {refused.error}", "--from")
+    assert await project.pay(0) == 1900
+
+
+def test_check_fails_until_the_code_is_released_and_writes_nothing(project: Project) -> None:
+    for number, source in enumerate([EUROS, CENTS]):
+        project.edit(source)
+        failed = project.run(f"wraft release {STATE} --check")
+        assert (failed.code, len([*project.releases.glob("r*")])) == (1, number)
+        project.follow(failed.error)
+        assert project.run(f"wraft release {STATE} --check") == (0, "", "")
+    assert project.run(f"wraft release {STATE} --check --amend").code == 2
+
+
+# --- a rolling update -----------------------------------------------------------------------------
+
+
+async def test_a_new_client_catches_its_own_class_of_refusal(project: Project) -> None:
+    project.release(EUROS)
+    async with project.running():
+        project.release(with_field(EUROS))
+        bank = project.load()
+        overdrawn = sys.modules[bank.__module__].Overdrawn
+        async with Client(bank, data_directory=project.data) as client:
+            with pytest.raises(overdrawn):
+                await client.propose(bank.pay(-1))
+            with pytest.raises(overdrawn):
+                await client.read(bank.total(1))
+
+
+# --- an object in two places ----------------------------------------------------------------------
+
+INDEXED = """
+from copy import deepcopy
+from msgspec import Struct
+from wraft.core import Refused, command
+
+class Account(Struct):
+    payments: list[int]
+
+class Bank(Struct):
+    accounts: list[Account] = []
+    by_name: dict[str, Account] = {}
+    # fields
+
+    @command
+    def pay(self, amount: int) -> list[int]:
+        if not self.accounts:
+            self.accounts.append(Account([]))
+            self.by_name["ann"] = self.accounts[0]
+        self.by_name["ann"].payments.append(amount)
+        if amount < 0:
+            raise Refused("Not enough money.")
+        return self.accounts[0].payments
+"""
+SCALE_BOTH = """
+    @staticmethod
+    def migrate(data, version):
+        if version < 2:
+            for account in *data["accounts"], *data["by_name"].values():
+                account["payments"] = [100 * amount for amount in account["payments"]]
+        return data
+"""
+SEPARATE = """
+    @staticmethod
+    def migrate(data, version):
+        if version < 2:
+            data["by_name"] = deepcopy(data["by_name"])
+        return data
+"""
+
+
+@pytest.mark.parametrize("hook, first", [("", 1), (SCALE_BOTH, 100)], ids=["unrelated", "in place"])
+async def test_a_release_keeps_an_object_in_two_places_whole(
+    project: Project, hook: str, first: int
+) -> None:
+    project.release(INDEXED)
+    await project.pay(1)
+    project.release(with_field(INDEXED) + hook)
+    async with project.running() as node:
+        bank = type(node.state)
+        await node.propose(bank.pay(2))
+        with pytest.raises(Refused):
+            await node.propose(bank.pay(-1))
+        assert await node.propose(bank.pay(3)) == [first, 2, 3]
+        assert node.state.accounts[0].payments == [first, 2, 3]
+        with pytest.raises(StateFailed, match="stored in two places"):
+            await node.admin.backup()
+    assert await project.pay(4) == [first, 2, 3, 4]
+
+
+async def test_migrate_can_separate_the_two_places(project: Project) -> None:
+    project.release(INDEXED)
+    await project.pay(1)
+    project.release(INDEXED + SEPARATE)
+    async with project.running() as node:
+        assert await node.propose(type(node.state).pay(2)) == [1]
+        assert await node.admin.backup()
