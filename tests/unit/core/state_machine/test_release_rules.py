@@ -63,6 +63,10 @@ def project(tmp_path: Path) -> Iterator[Project]:
         ("import os\nLIMIT = int(os.getenv('LIMIT', 5))", "LIMIT", "os.getenv"),
         ("import os\ndef limit(value=os.getenv('LIMIT')): ...", "limit()", "os.getenv"),
         ("import sys", "sys.argv[1]", "sys.argv"),
+        ("import os", "os.path.exists('closed')", "os.path.exists"),
+        ("import io", "io.open('limit')", "open()"),
+        ("FILE = None", "with FILE.open('rb') as file: ...", "open()"),
+        ("import json\nFILE = None", "json.load(FILE.open())", "open()"),
         ("", "from django.conf import settings", "django.conf"),
         ("", "from django import conf", "django.conf"),
         ("", "import django.conf", "django.conf"),
@@ -97,6 +101,8 @@ def test_a_setting_is_refused(project: Project, top: str, body: str, name: str) 
         ("from .environ import LIMIT", "LIMIT"),
         ("", "'os.environ, importlib and __file__ are only words here'.split()"),
         ("", "self.open(); open('sales.log', 'a')"),
+        ("def open(shop): ...", "open(self)"),
+        ("import logging, os\nlog = logging.LoggerAdapter(None, {'at': os.getenv('HOST')})", "log"),
     ],
 )
 def test_loggers_and_unrelated_code_are_allowed(project: Project, top: str, body: str) -> None:

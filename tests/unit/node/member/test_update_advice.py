@@ -185,7 +185,7 @@ async def test_code_that_ran_without_its_folder_keeps_its_number(
     project.release(EUROS, with_field(EUROS))
     async with project.packaged(with_releases=0):
         assert await project.pay(1999) == 1999
-    project.release(with_field(CENTS))
+    project.release(with_field(CENTS).replace("version < 2", "version == 1"))
     if restores:
         project.follow(f"`wraft release {STATE} --from DATA_DIR`")
     assert sorted(one.name[:2] for one in project.releases.glob("r*")) == ["r1", "r2", "r3"]
@@ -308,6 +308,33 @@ async def test_a_migration_cannot_be_the_first_release(project: Project) -> None
     assert "there is no earlier release" in refused.error
     project.follow(f"`wraft release {STATE}`: {refused.error}", "--from")
     assert await project.pay(0) == 1900
+
+
+@pytest.mark.parametrize("hook, value", [(MIGRATE, "data"), (MIGRATE_COMMAND, "command")])
+def test_a_step_for_a_later_release_is_refused_even_if_it_depends_on_the_data(
+    project: Project, hook: str, value: str
+) -> None:
+    project.release(EUROS)
+    project.edit(EUROS + hook.replace("version < 2", f"'rare' in {value} and version < 3"))
+    assert "if a later release than 1 was deployed" in project.run(f"wraft release {STATE}").error
+
+
+@pytest.mark.parametrize("hook", [MIGRATE, MIGRATE_COMMAND])
+def test_a_new_step_must_not_skip_the_latest_release(project: Project, hook: str) -> None:
+    project.release(EUROS, with_field(EUROS))
+    project.edit(with_field(EUROS) + hook)
+    assert "write `version < 3`" in project.run(f"wraft release {STATE}").error
+    project.release(with_field(EUROS) + hook.replace("< 2", "< 3"))
+
+
+def test_a_rollback_must_convert_commands_back_too(project: Project) -> None:
+    project.release(EUROS, CENTS)
+    data_back, commands_back = (
+        hook.replace("< 2", "== 2").replace("*=", "//=") for hook in (MIGRATE, MIGRATE_COMMAND)
+    )
+    project.edit(EUROS + data_back)
+    assert "convert those back" in project.run(f"wraft release {STATE}").error
+    project.release(EUROS + data_back + commands_back)
 
 
 def test_check_fails_until_the_code_is_released_and_writes_nothing(project: Project) -> None:

@@ -69,7 +69,7 @@ _SEED: Final = random.Random.seed.__code__
 _CREATE_COMMAND: Final = CommandMethod.__call__.__code__
 _CALL_INNER: Final = CommandMethod._call_method.__code__  # noqa: SLF001 - of this package
 _HARMLESS: Final = frozenset(
-    {"logging", "importlib", "_frozen_importlib", "warnings", "pdb", "bdb"}
+    {"logging", "loguru", "structlog", "importlib", "_frozen_importlib", "warnings", "pdb", "bdb"}
 )
 """Calls made by these packages do not affect the state."""
 _VARIABLE: Final = dict | list | set | deque | bytearray | count | int | float | str | tuple

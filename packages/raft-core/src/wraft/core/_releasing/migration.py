@@ -17,6 +17,7 @@ from msgspec import DecodeError, ValidationError, inspect, msgpack
 
 from wraft.core._determinism import check_migrate
 from wraft.core._releasing import ReleaseError, Say
+from wraft.core._releasing.steps import check_steps, converts_again
 from wraft.core._state_machine.annotations import HasFields, is_array, types_in
 from wraft.core._state_machine.commands import commands_of, queries_of
 from wraft.core._state_machine.equality import difference, state_difference
@@ -86,8 +87,14 @@ def check_migration(releases: Sequence[Loaded], release: Loaded, say: Say) -> No
         _warn_of_clients(old, kind, warn)
     if hasattr(kind, "migrate_command"):
         _check_current_commands(release)
-    if isinstance(new, SnapshotState):
-        return  # Its `restore` reads a format that only the app knows.
+    if not isinstance(new, SnapshotState):  # Its `restore` reads a format that only the app knows.
+        _check_data(earlier, release, say)
+    check_steps(kind, number, [type(one.state) for one in _latest(earlier, number)], say)
+
+
+def _check_data(earlier: Sequence[Loaded], release: Loaded, say: Say) -> None:
+    number, new = release
+    kind = type(new)
     for old in earlier:
         if hasattr(kind, "migrate"):
             _check_determinism(kind, old.state, old.number)
@@ -100,7 +107,7 @@ def check_migration(releases: Sequence[Loaded], release: Loaded, say: Say) -> No
             migrated = StateDecoder(kind, number + 1).fit(decode_builtins(data), number)
             if migrated == decode_builtins(data):
                 continue
-        raise _converts_again(f"{kind.__name__}.migrate", number)
+        raise converts_again(f"{kind.__name__}.migrate", number)
 
 
 def _check_current_commands(release: Loaded) -> None:
@@ -114,26 +121,7 @@ def _check_current_commands(release: Loaded) -> None:
         except Exception:  # noqa: BLE001 - the user's code, whose exceptions drop the command
             converted = None
         if converted != decode_builtins(data):
-            raise _converts_again(f"{type(release.state).__name__}.migrate_command", release.number)
-
-
-def _converts_again(hook: str, number: int) -> ReleaseError:
-    """Changing the condition is the wrong remedy if the release's number is too low."""
-    problem = f"{hook} would convert data again that is already up to date"
-    restore = (
-        "from version control or with `--from DATA_DIR`, or put the earlier code back and release "
-        "it first"
-    )
-    if number == 1:
-        return ReleaseError(
-            f"{problem}, because there is no earlier release. Restore that {restore}. If there is "
-            "no earlier data, remove the method"
-        )
-    return ReleaseError(
-        f"{problem}. Put each step under a condition. For this release, that is "
-        f"`if version < {number}:`. But if a later release than {number - 1} was deployed, "
-        f"restore it instead {restore}"
-    )
+            raise converts_again(f"{type(release.state).__name__}.migrate_command", release.number)
 
 
 def check_app_name(name: str, kind: type) -> None:

@@ -39,6 +39,7 @@ _IMPORTED: Final = {
     **dict.fromkeys(
         (
             *("os.environ", "os.environb", "os.getenv", "os.getenvb", "os.path.expandvars"),
+            *("os.path.exists", "os.path.isfile"),
             *("sys.argv", "argparse", "configparser", "getopt", "optparse"),
             *("constance", "django.conf", "flask.current_app", "starlette.config"),
             *("decouple", "dotenv", "dynaconf", "environ", "environs", "hydra", "omegaconf"),
@@ -52,7 +53,7 @@ _IMPORTED: Final = {
 _SPECIAL: Final = frozenset(
     f"__{name}__" for name in ("doc", "file", "import", "module", "package", "path", "subclasses")
 )
-_CREATES_LOGGER: Final = frozenset({"getLogger", "get_logger", "getChild", "bind"})
+_CREATES_LOGGER: Final = frozenset({"getLogger", "get_logger", "getChild", "bind", "LoggerAdapter"})
 
 
 class _Use(NamedTuple):
@@ -92,6 +93,7 @@ class _Search:
         self._functions_may_read = functions_may_read
         self._imports: dict[str, list[str]] = {}
         """The dotted names that each name may stand for. A relative one begins with a dot."""
+        self._own = {one.name for one in ast.walk(tree) if isinstance(one, ast.FunctionDef)}
         for node in ast.walk(tree):
             for name, target in _imports(node):
                 self._imports.setdefault(name, []).append(target)
@@ -103,7 +105,7 @@ class _Search:
         if _is_logging(node):
             return
         if found := self._check(node, may_read=may_read):
-            self.lines.setdefault(_Use(*found, self._statement), getattr(node, "lineno", 0))
+            self.lines.setdefault(_Use(*found, self._statement), _line_of(node))
             return
         may_read |= self._functions_may_read and isinstance(node, ast.FunctionDef)
         for child in ast.iter_child_nodes(node):
@@ -115,7 +117,7 @@ class _Search:
                 return name, _INTROSPECTION
             case ast.Name("__name__"):
                 return "__name__", _INTROSPECTION
-            case ast.Call() if not may_read and (reader := _file_reader(node)):
+            case _ if not may_read and (reader := _file_reader(node)) and reader not in self._own:
                 return f"{reader}()", _SETTING
             case ast.Import() | ast.ImportFrom():
                 targets = [target for _, target in _imports(node)]
@@ -172,19 +174,35 @@ def _is_logging(node: ast.AST) -> bool:
     return False
 
 
-def _file_reader(call: ast.Call) -> str | None:
-    """Return the name of the function, if this call evidently reads a file."""
-    match call.func:
-        case ast.Attribute(attr="read_text" | "read_bytes" as name):
+def _file_reader(node: ast.AST) -> str | None:
+    """Return the name of the function, if this evidently reads a file."""
+    match node:
+        case ast.Call(ast.Attribute(attr="read_text" | "read_bytes" as name)):
             return name
-        case ast.Name("open"):
+        case ast.Call(ast.Name("open") | ast.Attribute(ast.Name("io" | "codecs"), "open")) as call:
             modes = call.args[1:2]
-        case ast.Attribute(ast.Call(ast.Name("Path") | ast.Attribute(attr="Path")), "open"):
+        case (
+            (
+                ast.Call(
+                    ast.Attribute(ast.Call(ast.Name("Path") | ast.Attribute(attr="Path")), "open")
+                ) as call
+            )
+            # The methods of other objects are called `open` too, so these need a second sign.
+            | ast.withitem(ast.Call(ast.Attribute(attr="open"), [] | [ast.Constant()]) as call)
+            | ast.Call(
+                ast.Attribute(attr="load" | "safe_load"),
+                [ast.Call(ast.Attribute(attr="open")) as call, *_],
+            )
+        ):
             modes = call.args[:1]
         case _:
             return None
     modes += [one.value for one in call.keywords if one.arg == "mode"]
     return "open" if all("r" in ast.unparse(mode) for mode in modes) else None
+
+
+def _line_of(node: ast.AST) -> int:
+    return next((one.lineno for one in ast.walk(node) if hasattr(one, "lineno")), 0)
 
 
 def _text_of(statement: ast.stmt) -> str:

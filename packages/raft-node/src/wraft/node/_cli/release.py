@@ -33,7 +33,7 @@ def release(name: str, directories: Sequence[Path], discard: Sequence[str], mode
             if mode == "check" and not releases_of(type(state)).is_released:
                 raise ReleaseError(
                     f"{name} has unreleased changes: run `wraft release {name}`, and commit the "
-                    f"{RELEASES} folder"
+                    f"{RELEASES} folder. If you have done so, your package omits it"
                 )
     except (ReleaseError, UnknownState, OSError) as error:
         raise click.ClickException(str(error)) from error
