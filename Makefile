@@ -60,12 +60,15 @@ build_site = rm -f $(2)/*/releases.json && $(BIN)/wraft web build $(1) --out $(2
 
 ##@ Try it
 
+# Only from the command line, because some shells and conda export HOST for other purposes.
+DEMO_HOST := $(if $(filter command line,$(origin HOST)),$(HOST))
+
 .PHONY: demo
-demo: site-tools ## build and serve the demo: Raft between three browser windows (PORT=8000)
+demo: site-tools ## build and serve the demo: Raft between three browser windows (PORT=8000, HOST=127.0.0.1)
 	@echo "== Building the site into build/demo"
 	@$(call build_site,$(APPS),build/demo) --demo --local
 	@$(MAKE) visualization SITE=build/demo
-	@exec $(BIN)/wraft web serve build/demo --keep build/kept $(if $(PORT),--port $(PORT))
+	@exec $(BIN)/wraft web serve build/demo --keep build/kept $(PORT:%=--port %) $(DEMO_HOST:%=--host %)
 
 .PHONY: visualization
 visualization: site-tools ## add the visualization to a site that is already built (SITE=site)

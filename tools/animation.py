@@ -34,17 +34,22 @@ def play(demo: Demo, server: Server) -> Iterator[float]:
     expect(confirmed).to_have_count(1)
     yield 2.5
 
+    demo.page.get_by_role("button", name="Take the last seat").click()
+    refused = demo.refused_window()
+    yield 5
+    refused.app.get_by_role("button", name="Keep theirs").click()
+
     leader.press("Close")
-    expect(confirmed).to_have_count(2)
+    expect(confirmed).to_have_count(3)
     yield 3
 
     second.press("Close")
     last.add("Borrow a tent")
-    expect(confirmed).to_have_count(3)
+    expect(confirmed).to_have_count(4)
     yield 3
 
     leader.press("Reopen")
-    expect(confirmed).to_have_count(4)
+    expect(confirmed).to_have_count(5)
     yield 3
 
     second.press("Reopen")
@@ -53,7 +58,7 @@ def play(demo: Demo, server: Server) -> Iterator[float]:
     server.stop()
     expect(demo.summary).to_contain_text("The server is down.")
     leader.add("Book the ferry")
-    expect(confirmed).to_have_count(5)
+    expect(confirmed).to_have_count(6)
     yield 4
 
 
@@ -67,7 +72,7 @@ def main() -> None:
         sync_playwright() as playwright,
         playwright.chromium.launch(**launch_options("chromium")) as browser,
     ):
-        page = browser.new_page(viewport={"width": 1200, "height": 830})
+        page = browser.new_page(viewport={"width": 1280, "height": 880})
         for seconds in play(Demo(page, server.url), server):
             page.wait_for_timeout(1500)  # Let the other windows draw too.
             frames.append(Image.open(io.BytesIO(page.screenshot())).convert("RGB"))

@@ -30,6 +30,8 @@ from wraft.web.html import nodes
 ROOT = Path(__file__).resolve().parent.parent
 STATIC = resources.files("visualization") / "static"
 TYPES = {".mjs": "text/javascript", ".wasm": "application/wasm"}
+BACK = '<a class="back" href="../index.html">← WRaft</a>'
+"""The link to the demo or the documentation, if the page is a part of one."""
 
 
 def build(folder: Path, say: Say, root: Path = ROOT) -> None:
@@ -51,6 +53,7 @@ def build(folder: Path, say: Say, root: Path = ROOT) -> None:
     files = [*modules, f"{config['pyodide']}pyodide.mjs", *config["sizes"]]
     html = page(
         static=static,
+        back=BACK if (folder.resolve().parent / "index.html").is_file() else "",
         preloads="\n".join(map(preload, files)),
         python=json.dumps(python),
         scripts=" ".join(write_scripts(out, [f"{static}start.mjs", *files])),

@@ -5,6 +5,8 @@ from __future__ import annotations
 import fcntl
 import json
 import os
+import subprocess
+import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -96,23 +98,25 @@ def build_todo() -> Path:
     return _build_once(ROOT / "build/test-todo", "apps/todo")
 
 
-def _build_once(folder: Path, *apps: str) -> Path:
+def _build_once(folder: Path, *apps: str, is_demo: bool = False) -> Path:
     """Build a site once for all workers of a test run."""
     stamp, run = folder.with_suffix(".run"), os.environ.get("PYTEST_XDIST_TESTRUNUID", "")
     folder.parent.mkdir(exist_ok=True)
     with stamp.open("a") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not run or stamp.read_text() != run:
-            build_site(folder, *apps)
+            build_site(folder, *apps, is_demo=is_demo)
+            if is_demo:
+                command = [sys.executable, "-m", "tools.visualization", f"{folder}/visualization"]
+                subprocess.run(command, cwd=ROOT, check=True)
             stamp.write_text(run)
     return folder
 
 
 def build_demo() -> Path:
-    """Build a site with the demo's front page."""
-    return build_site(
-        ROOT / "build/test-demo", "apps/todo", "apps/booking", "apps/bench", is_demo=True
-    )
+    """Build a site with the demo's front page and the visualization."""
+    apps = "apps/todo", "apps/booking", "apps/bench"
+    return _build_once(ROOT / "build/test-demo", *apps, is_demo=True)
 
 
 @contextmanager

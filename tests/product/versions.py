@@ -1,4 +1,4 @@
-"""Successive versions of an app, as its author edits and releases them. The first is in `apps`."""
+"""Successive versions of an app, as its author edits and releases them."""
 
 from __future__ import annotations
 
@@ -149,9 +149,11 @@ def versions_of(app: str) -> list[Version]:
     digest = hashlib.sha256(b"".join(map(Path.read_bytes, sources))).hexdigest()
     parent = ROOT / "build/product" / digest[:12]
     parent.mkdir(parents=True, exist_ok=True)
-    folders = [first]
     with (parent / "lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
+        if app == "booking":
+            first = _open_to_guests(first, parent / str(FIRST))
+        folders = [first]
         for number in range(WITH_TIMERS, CLEANED + 1):
             if not (folder := parent / str(number)).exists():
                 shutil.rmtree(draft := parent / "draft", ignore_errors=True)
@@ -174,6 +176,24 @@ def versions_of(app: str) -> list[Version]:
                 draft.rename(folder)
             folders.append(folder)
     return [Version(app, folder) for folder in folders]
+
+
+def _open_to_guests(booking: Path, folder: Path) -> Path:
+    """Copy the booking app so that guests may add slots too, because stories need many writers."""
+    if not folder.exists():
+        shutil.rmtree(draft := folder.with_name("draft"), ignore_errors=True)
+        shutil.copytree(booking, draft, ignore=shutil.ignore_patterns(RELEASES))
+        edits = {
+            "state.py": (" require_organiser(context)\n", " pass\n"),
+            "page.py": ("room.can_write and room.is_owner", "room.can_write"),
+        }
+        for name, (old, new) in edits.items():
+            source = (file := draft / "src/booking" / name).read_text()
+            assert old in source
+            file.write_text(source.replace(old, new))
+        release_app(read_app(draft), lambda _: None, "release")
+        draft.rename(folder)
+    return folder
 
 
 def _correct(draft: Path, deployed: list[Path]) -> None:

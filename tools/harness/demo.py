@@ -26,9 +26,9 @@ class Server(NamedTuple):
 
 
 @contextmanager
-def serve(site: Path) -> Iterator[Server]:
-    """Serve a site with an introducer and a keeper, on a free port."""
-    command = [sys.executable, "-u", "-m", "wraft", "web", "serve", str(site), "--port", "0"]
+def serve(site: Path, port: int = 0) -> Iterator[Server]:
+    """Serve a site with an introducer and a keeper, by default on a free port."""
+    command = [sys.executable, "-u", "-m", "wraft", "web", "serve", str(site), f"--port={port}"]
     with (
         TemporaryDirectory() as kept,
         subprocess.Popen([*command, "--keep", kept], stdout=subprocess.PIPE, text=True) as process,
@@ -88,6 +88,18 @@ class Demo:
         """Wait for a leader, and return all windows."""
         text = self.summary.filter(has_text="leads in term").inner_text()
         return sorted(self.windows, key=lambda window: not text.startswith(window.name))
+
+    def race(self) -> str:
+        """Let two windows take the last seat, and the refused one give in. Returns the item."""
+        self.page.get_by_role("button", name="Take the last seat").click()
+        refused = self.refused_window()
+        refused.app.get_by_role("button", name="Keep theirs").click()
+        return refused.app.locator("li:not(.failed) label", has_text="Last seat").inner_text()
+
+    def refused_window(self) -> DemoWindow:
+        """Wait until a rule has refused a window's change, and return that window."""
+        text = self.page.locator("#refuse.done output").inner_text()
+        return next(window for window in self.windows if text.startswith(window.name))
 
     def expect_confirmed(self, *suggestions: str) -> None:
         """Wait until exactly these suggestions are ticked off."""

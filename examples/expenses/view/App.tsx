@@ -1,5 +1,5 @@
 import { ActionIcon, Button, Container, Group, MantineProvider, Text, Title } from "@mantine/core";
-import { lazy, Suspense, useSyncExternalStore } from "react";
+import { lazy, Suspense, useEffect, useSyncExternalStore } from "react";
 import { Navigate, NavLink, Route, Routes } from "react-router";
 import { Expenses } from "./Expenses";
 import { RoomRouter } from "./RoomRouter";
@@ -13,6 +13,7 @@ export function App({ room }: { room: Room }) {
       <RoomRouter room={room}>
         <Header room={room} />
         <Container component="main" size="xs">
+          <Membership room={room} />
           <Suspense>
             <Routes>
               <Route path="/expenses" element={<Expenses room={room} />} />
@@ -27,6 +28,24 @@ export function App({ room }: { room: Room }) {
         </nav>
       </RoomRouter>
     </MantineProvider>
+  );
+}
+
+// Everybody who has given a name shares the costs. The others are asked for one.
+function Membership({ room }: { room: Room }) {
+  const { state, me, canWrite } = useSyncExternalStore(room.subscribe, room.get);
+  const isMissing = canWrite && !state.people.includes(me.id);
+  useEffect(() => {
+    if (isMissing && me.hasName) room.do.join();
+  }, [room, isMissing, me.hasName]);
+  if (!isMissing || me.hasName || state.people.length === 0) return null;
+  return (
+    <Group mb="md" wrap="nowrap">
+      <Text flex={1}>You do not share the costs yet.</Text>
+      <Button size="md" onClick={() => room.askName()}>
+        Count me in
+      </Button>
+    </Group>
   );
 }
 

@@ -1,4 +1,4 @@
-import { Avatar, Button, Group, Stack, Text, Title } from "@mantine/core";
+import { Avatar, Group, Stack, Text, Title } from "@mantine/core";
 import { useSyncExternalStore } from "react";
 import { money } from "./money";
 import type { Room } from "./room";
@@ -9,7 +9,7 @@ function describe(cents: number) {
 }
 
 export default function Balances({ room }: { room: Room }) {
-  const { query, me, nameOf, canWrite } = useSyncExternalStore(room.subscribe, room.get);
+  const { query, nameOf } = useSyncExternalStore(room.subscribe, room.get);
   const balances = query.balances();
   return (
     <Stack>
@@ -29,11 +29,6 @@ export default function Balances({ room }: { room: Room }) {
           </Group>
         ))}
       </Stack>
-      {canWrite && !(me.id in balances) && (
-        <Button size="md" onClick={() => room.do.join()}>
-          Count me in
-        </Button>
-      )}
     </Stack>
   );
 }

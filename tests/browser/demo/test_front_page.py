@@ -2,29 +2,44 @@
 
 from __future__ import annotations
 
+import ast
 import json
 import re
+import shutil
 from collections.abc import Iterator
 from pathlib import Path
+from urllib.parse import urlsplit
 
 import pytest
 from playwright.sync_api import BrowserContext, Route, expect
 
 from tests.browser.accessible import SHAPES, violations
 from tests.browser.cluster.window import Window
-from tests.browser.site import build_demo
+from tests.browser.site import build_demo, build_todo
 from tools.harness.demo import Demo, Server, serve
+from tools.harness.repository import ROOT
 
 SUGGESTIONS = (
     "Add an item",
+    "Let a rule refuse",
     "Close the leader",
-    "Close a second window",
+    "Close another one",
     "Reopen a window",
     "Stop the server",
 )
 BOOKMARKS = (
     "() => Object.keys(localStorage).filter(key => /^raft-web\\/demo-todo\\/\\w+$/.test(key))"
 )
+BLOCK_WEBRTC = """window.RTCPeerConnection = class extends RTCPeerConnection {
+    constructor(settings) { super({ ...settings, iceTransportPolicy: "relay" }); }
+};"""
+"""Like a VPN or a machine with only loopback, this leaves WebRTC without any address."""
+
+
+def source_of(command: str) -> str:
+    source = (ROOT / "apps/todo/src/todo/state.py").read_text()
+    (node,) = (one for one in ast.walk(ast.parse(source)) if getattr(one, "name", "") == command)
+    return f"@command {ast.get_source_segment(source, node)}"
 
 
 @pytest.fixture(scope="module")
@@ -54,39 +69,105 @@ def test_each_suggestion_is_confirmed_once_it_has_happened(demo: Demo, server: S
         expect(window.entry("milk").last).to_contain_text("✓")
     demo.expect_confirmed(*SUGGESTIONS[:1])
 
+    python = demo.page.get_by_role("region", name="Source of the command")
+    demo.page.get_by_role("button", name="Show the Python").click()
+    expect(python.locator("code:visible")).to_contain_text("def add(self, title: str")
+    seat = demo.race()
+    demo.expect_confirmed(*SUGGESTIONS[:2])
+    expect(python.locator("code:visible")).to_have_text(source_of("retitle"))
+    for window in demo.windows:
+        window.expect_saved("milk", seat)
+
     leader, second, last = demo.leader_first()
     expect(leader.role).to_have_text("Leader")
     term = leader.panel.locator(".term").inner_text()
     leader.press("Close")
-    demo.expect_confirmed(*SUGGESTIONS[:2])
+    demo.expect_confirmed(*SUGGESTIONS[:3])
     assert demo.leader_first()[0] is not leader
     expect(last.panel.locator(".term")).not_to_have_text(term)
 
     second.press("Close")
     expect(demo.summary).to_contain_text("No majority")
-    demo.expect_confirmed(*SUGGESTIONS[:2])
-    last.add("tea")
     demo.expect_confirmed(*SUGGESTIONS[:3])
+    last.add("tea")
+    demo.expect_confirmed(*SUGGESTIONS[:4])
     expect(last.app.locator(".todo-list li.pending label")).to_have_text("tea")
 
     second.press("Reopen")
-    demo.expect_confirmed(*SUGGESTIONS[:4])
-    second.expect_saved("milk", "tea")
+    demo.expect_confirmed(*SUGGESTIONS[:5])
+    second.expect_saved("milk", seat, "tea")
 
     leader.press("Reopen")
     demo.expect_connected()
     server.stop()
     expect(demo.summary).to_contain_text("The server is down.")
-    demo.expect_confirmed(*SUGGESTIONS[:4])
+    demo.expect_confirmed(*SUGGESTIONS[:5])
     leader.add("rice")
     demo.expect_confirmed(*SUGGESTIONS)
     for window in demo.windows:
-        window.expect_saved("milk", "tea", "rice")
+        window.expect_saved("milk", seat, "tea", "rice")
 
     last.press("Close")
     last.press("Reopen")
     expect(last.error).to_contain_text(re.compile(f"{last.name} .* cannot be reached"))
     expect(demo.summary).to_contain_text("run “make demo” again")
+
+    demo.page.get_by_role("link", name="Raft in slow motion").click()
+    expect(demo.page.get_by_role("button", name="Continue")).to_be_enabled()
+    demo.page.get_by_role("link", name="← WRaft").click()
+    expect(demo.page).to_have_url(server.url)
+    expect(demo.summary).to_be_visible()
+
+
+def test_without_webrtc_the_server_relays_and_a_window_can_still_be_cut_off(
+    context: BrowserContext, server: Server
+) -> None:
+    page = context.new_page()
+    page.add_init_script(BLOCK_WEBRTC)
+    demo = Demo(page, server.url)
+    demo.expect_connected()
+    expect(demo.summary).to_contain_text("WebRTC is blocked here, so the server relays.")
+    expect(page.locator("#suggestions b:visible")).to_have_text(list(SUGGESTIONS[:-1]))
+
+    leader, second, last = demo.leader_first()
+    leader.press("Cut off")
+    expect(leader.app.get_by_test_id("saving")).to_contain_text("Changes wait here.")
+    leader.add("milk")
+    second.add("tea")
+    last.expect_saved("tea")
+    leader.expect_saved()
+    leader.press("Reconnect")
+    for window in demo.windows:
+        window.expect_saved("tea", "milk")
+
+
+def test_a_local_address_shows_the_site_that_is_served_now(
+    browser_with_workers: BrowserContext, folder: Path, tmp_path: Path
+) -> None:
+    page = browser_with_workers.new_page()
+    with serve(folder) as server:
+        Demo(page, server.url).expect_connected()
+        page.wait_for_function("navigator.serviceWorker.controller")
+    own = shutil.copytree(build_todo(), tmp_path / "site")
+    with serve(own, port=urlsplit(server.url).port or 0):
+        page.goto(server.url)
+        expect(page).to_have_url(re.compile("/todo/"))
+        expect(page.locator("html")).to_have_attribute("data-raft", "running")
+
+        rebuilt = own / "todo/index.html"
+        rebuilt.write_text(rebuilt.read_text().replace("<html ", "<html data-rebuilt "))
+        page.goto(f"{server.url}todo/")
+        expect(page.locator("html[data-rebuilt]")).to_be_attached()
+
+
+@pytest.mark.nightly
+def test_a_small_laptop_shows_each_new_item_in_all_windows(demo: Demo) -> None:
+    demo.page.set_viewport_size({"width": 1366, "height": 680})
+    for number in range(1, 9):
+        demo.windows[0].add(f"item {number}")
+        for window in demo.windows:
+            for shown in range(max(1, number - 3), number + 1):
+                expect(window.app.get_by_text(f"item {shown}")).to_be_in_viewport(ratio=0.9)
 
 
 @pytest.mark.nightly
@@ -110,9 +191,17 @@ def test_windows_that_cannot_find_each_other_say_why(
     for window in demo.windows:
         expect(window.error).to_contain_text(f"{window.name} is not connected. The server cannot")
 
+    del settings["introducer"]
+    page.add_init_script(BLOCK_WEBRTC)
+    page.reload()
+    expect(demo.windows[1].error).to_contain_text("WebRTC is blocked here, and the site has no")
+
     page.add_init_script("delete window.RTCPeerConnection")
     page.reload()
-    expect(demo.summary).to_contain_text("this browser has no WebRTC")
+    expect(demo.windows[1].error).to_contain_text("it has no WebRTC")
+    page.unroute_all()
+    page.reload()
+    demo.expect_connected()
 
 
 @pytest.mark.nightly
@@ -182,7 +271,11 @@ def test_one_click_runs_the_benchmark(demo: Demo) -> None:
     demo.page.get_by_role("link", name="Run the benchmark").click()
     first, _, last = demo.windows
     expect(last.app.get_by_test_id("bench-state")).to_contain_text("Running in")
+    expect(demo.summary).to_contain_text(re.compile(r"\d single \(.* ms each\) and .*\d pipelined"))
     expect(first.app.get_by_test_id("verdict")).to_contain_text("Linearizable")
+    for window in demo.windows:
+        expect(window.app.get_by_test_id("score-pipelined")).to_contain_text(re.compile(r"\d/s"))
+        expect(window.app.get_by_test_id("standard-start")).to_be_in_viewport()
 
 
 @pytest.mark.nightly
@@ -220,12 +313,20 @@ def test_the_page_explains_which_host_names_it_needs(
     demo.page.reload()
     expect(demo.summary).to_contain_text("need three host names, but this site has 1")
 
+    demo.page.unroute_all()
+    demo.page.route("http://*.wraft.localhost:*/**", lambda route: route.abort())
+    demo.page.reload()
+    expect(demo.summary).to_contain_text(re.compile(r"but only localhost:\d+ answers"))
+    demo.page.get_by_role("link", name="Share a list").click()
+    expect(demo.page.locator(".new-todo")).to_be_visible()
+
 
 @pytest.mark.nightly
 def test_the_front_page_is_accessible(demo: Demo) -> None:
     demo.windows[0].add("milk")
     demo.expect_confirmed(*SUGGESTIONS[:1])
     demo.windows[2].press("Close")
+    demo.page.get_by_role("button", name="Show the Python").click()
     for width, scheme in SHAPES:
         assert violations(demo.page, width, scheme) == []
         assert demo.page.evaluate("document.documentElement.scrollWidth") <= width

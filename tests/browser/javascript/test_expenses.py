@@ -99,6 +99,9 @@ def test_friends_split_costs_and_one_deletes_hers_on_a_second_device(
 
     ben = Phone(context, site.origins[1], ann.fragment)
     ben.give_name("Ben")
+    ann.go_to("Balances")
+    expect(ann.rows).to_contain_text(["gets back €20.00", "owes €20.00"])
+    ann.go_to("Expenses")
     ben.pay("Ferry tickets", "18")
     expect(ben.rows).to_contain_text(["Paid by Ben", "Paid by Ann"])
     expect(ben.button("Delete")).to_have_accessible_name("Delete Ferry tickets")

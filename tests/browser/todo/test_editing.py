@@ -118,3 +118,13 @@ def test_a_title_that_is_too_long_stays_in_the_input(window: TodoWindow) -> None
     window.edit.press("Escape")
     expect(window.notice).to_be_hidden()
     window.expect_titles("buy milk", "feed the cat", "write a letter")
+
+
+def test_the_field_shows_all_of_a_long_title(window: TodoWindow) -> None:
+    window.three_items()
+    window.begin_edit(1)
+    window.edit.fill("a long title " * 30)
+    window.page.wait_for_function(
+        "(field) => field.scrollHeight <= field.clientHeight && field.clientHeight > 200",
+        arg=window.edit.element_handle(),
+    )

@@ -6,6 +6,8 @@ import pytest
 from bench.load.runner import Runner
 from bench.plan import Plan
 from bench.run import RunModel
+from bench.standard import run_standard
+from bench.state import Score
 from tests.unit.bench.simulated import Cluster, Loop
 from tests.unit.statuses import make_status
 from wraft.core import Config
@@ -85,3 +87,22 @@ def test_a_short_interval_is_no_spike_in_the_chart(window: Window, seconds: floa
     window.finish()
     rates = [row[1] for row in window.model.series()[0]]
     assert rates == pytest.approx([48] * max(9, len(rates)), abs=5)
+
+
+def test_the_standard_benchmark_scores_single_and_pipelined_writes(window: Window) -> None:
+    published: list[dict[int, Score]] = []
+    run_standard(window.runner, published.append)
+    window.finish()
+    assert [list(scores) for scores in published] == [[], [1], [1, 256]]
+    single, pipelined = published[-1].values()
+    assert single.writes_per_second == pytest.approx(1000 / single.median_ms, rel=0.05)
+    assert pipelined.writes_per_second > 100 * single.writes_per_second
+
+
+def test_stopping_the_standard_benchmark_skips_the_rest(window: Window) -> None:
+    published: list[dict[int, Score]] = []
+    run_standard(window.runner, published.append)
+    window.loop.run(2)
+    window.runner.stop()
+    window.finish()
+    assert published == [{}]

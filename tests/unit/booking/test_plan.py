@@ -1,5 +1,7 @@
 """People use a plan."""
 
+from unittest.mock import Mock
+
 import pytest
 
 from booking.page import app, missing_items
@@ -66,16 +68,63 @@ def test_a_slot_that_has_another_holder_meanwhile_is_not_freed(visit: Visit[Plan
     assert visit.state.slots["1"].name == "Ben"
 
 
-def test_only_the_organiser_removes_slots(visit: Visit[Plan]) -> None:
-    ada = visit.open("Ada")
-    ada.fill("New slot", "Saw")
-    ada.click("Add")
-    assert "✕" not in ada.text
+@pytest.mark.parametrize(
+    "command",
+    [
+        Plan.rename("Mine"),
+        Plan.add("Saw"),
+        Plan.restore("3", Slot("Saw")),
+        Plan.relabel("1", "Saw"),
+        Plan.move("1", 1),
+        Plan.remove("1"),
+    ],
+    ids=lambda command: type(command).__name__,
+)
+def test_a_guest_cannot_change_the_plan(visit: Visit[Plan], command: Call[Plan, None]) -> None:
+    assert visit.open("Ada").text == "Who takes what? Ladder Free Take Drill Free Take"
     with pytest.raises(Refused, match="Only the organiser"):
-        visit.replica.propose(Plan.remove("1"), sender="Ada")
+        visit.replica.propose(command, sender="Ada")
+
+
+def test_any_organiser_removes_slots(visit: Visit[Plan]) -> None:
     visit.windows[0].click("Remove: Ladder")
     visit.open("Ben", as_owner=True).click("Remove: Drill")
-    assert list(visit.state.slots.values()) == [Slot("Saw")]
+    assert not visit.state.slots
+
+
+def test_the_organiser_corrects_and_reorders_slots_and_bookings_stay(visit: Visit[Plan]) -> None:
+    ola, ada = visit.windows[0], visit.open("Ada")
+    ada.click("Take: Drill")
+    ola.click("Edit slots")
+    ola.fill("Label: Drill", "Big drill")
+    for _ in range(2):
+        ola.click("Move up: Big drill")
+    ola.fill("Label: Ladder", " ")
+    ola.click("Done")
+    assert ola.refusals == ["A slot needs a label."]
+    assert "Big drill Ada Free it Ladder Free" in ola.text
+    assert "Your slot “Drill” is now called “Big drill”." in ada.text
+
+
+def test_each_pasted_line_becomes_a_slot(visit: Visit[Plan]) -> None:
+    event = Mock()
+    event.clipboardData.getData.return_value = "Saw\r\n\n Axe \nRake\n"
+    visit.windows[0].fire("New slot", "paste", event)
+    assert [slot.label for slot in visit.state.slots.values()][2:] == ["Saw", "Axe", "Rake"]
+    event.preventDefault.assert_called_once()
+
+
+def test_whoever_loses_a_slot_is_told_until_they_have_read_it(visit: Visit[Plan]) -> None:
+    ola, ada = visit.windows[0], visit.open("Ada")
+    ada.click("Take: Drill")
+    ada.click("Give back: Drill")
+    ada.click("Take: Ladder")
+    ola.click("Free it: Ladder")
+    ola.click("Remove: Ladder")
+    assert "The organiser has freed your slot “Ladder”." in ada.text
+    assert "freed" not in ola.text
+    ada.click("OK")
+    assert "freed" not in ada.text
 
 
 def test_a_slot_that_was_taken_meanwhile_is_not_removed(visit: Visit[Plan]) -> None:
@@ -87,7 +136,7 @@ def test_a_slot_that_was_taken_meanwhile_is_not_removed(visit: Visit[Plan]) -> N
 
 def test_a_removed_slot_cannot_be_taken_also_after_another_was_added(visit: Visit[Plan]) -> None:
     visit.windows[0].click("Remove: Drill")
-    visit.replica.propose(Plan.add("Saw"), sender="Ola")
+    visit.replica.propose(Plan.add("Saw"), sender="Ola", is_owner=True)
     with pytest.raises(Refused, match="removed"):
         visit.replica.propose(Plan.take("2", "Ada"), sender="Ada")
 
@@ -111,6 +160,6 @@ def test_another_version_restores_its_slots_and_bookings_but_replaces_no_booking
     )
     for _, command in list(missing_items(visit.state, other)):
         if isinstance(command, Call):
-            visit.replica.propose(command)
+            visit.replica.propose(command, is_owner=True)
     assert list(missing_items(visit.state, other)) == [("Drill: Bo", None)]
     assert list(missing_items(visit.state, Plan("Tools"))) == [("Title: Tools", None)]

@@ -144,6 +144,28 @@ def test_an_item_is_edited(ann: Page, text: str, key: str, expected: str) -> Non
     assert items(ann) == expected
 
 
+def test_line_breaks_that_are_pasted_into_a_title_become_spaces(ann: Page) -> None:
+    edit(ann, "A", "one\ntwo")
+    assert items(ann) == "one two B+ C"
+
+
+@pytest.mark.parametrize(
+    "title, links",
+    [
+        ("see https://example.org/a?b=c#d.", ["https://example.org/a?b=c#d"]),
+        (
+            "(HTTP://a.example), http://b.example/x_(y)",
+            ["HTTP://a.example", "http://b.example/x_(y)"],
+        ),
+        ("javascript://%0Aalert(1) data://x ftp://example.org xhttp://a https://", []),
+    ],
+)
+def test_only_web_addresses_are_links(ann: Page, title: str, links: list[str]) -> None:
+    ann.room.do.add(title)
+    label = [one for one in draw(ann) if one.tag == "label"][-1]
+    assert [one.attributes["href"] for one in elements(label) if one.tag == "a"] == links
+
+
 def test_others_see_who_edits_an_item(visit: Visit[TodoState], ann: Page, ben: Page) -> None:
     cleo = visit.open("Cleo")
     for editor, label in ((ann, "Ann is editing"), (ben, "Ann and Ben are editing")):

@@ -17,6 +17,7 @@ from bench.load.runner import AlreadyRunning, Runner
 from bench.plan import Plan
 from bench.reporter import Reporter
 from bench.run import RunModel
+from bench.standard import run_standard
 from bench.state import BenchState
 from bench.view.charts import RecentWrites, RunCharts
 from bench.view.faults import Faults
@@ -26,6 +27,7 @@ from bench.view.members import Members, links_panel, members_panel, missing_memb
 from bench.view.parts import panel
 from bench.view.raw_state import raw_state
 from bench.view.results import downloads, results
+from bench.view.scores import scores_panel
 from wraft.web import FullRoom, Root
 from wraft.web import html as h
 from wraft.web.app import PageOptions
@@ -78,7 +80,7 @@ class BenchPage:
         visible = self._drawing and not document.hidden
         if self._starts_when_complete and not missing_members(self._room.status):
             self._starts_when_complete = False
-            self._form.start()
+            self._start_standard()
         self._run.update()
         self._recent_writes.add(now, self._room.state.writes)
         self._reporter.update(now, visible=visible)
@@ -107,12 +109,14 @@ class BenchPage:
         idle = "No benchmark is running."
         if missing := missing_members(members.status):
             idle = f"Invite more windows: {missing} more must join before a run."
-        activity = self._activity(members) or idle
-        state = h.p(activity, class_="state", role="status", data_testid="bench-state")
+        activity = self._activity(members)
+        can_start = not (missing or activity)
+        state = h.p(activity or idle, class_="state", role="status", data_testid="bench-state")
         form = self._form.view(running=run.running, complete=not missing)
         files = downloads(self._runner.result, room)
         left = (
-            panel("run", "Run a benchmark", form, results(run), files),
+            scores_panel(room.state.scores, self._start_standard, can_start=can_start),
+            panel("run", "Choose the settings", form, results(run), files),
             self._faults.view(members.status.connected),
             self._raw_state(),
         )
@@ -142,6 +146,11 @@ class BenchPage:
     def _start(self, plan: Plan) -> None:
         with suppress(AlreadyRunning):  # a program has just started a run, which is shown instead
             self._runner.start(plan, lambda _result: None)
+        self._run.update()
+
+    def _start_standard(self) -> None:
+        with suppress(AlreadyRunning):
+            run_standard(self._runner, self._room.do.set_scores)
         self._run.update()
 
     def _leave(self) -> None:

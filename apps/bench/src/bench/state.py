@@ -31,14 +31,23 @@ class Register(Struct, frozen=True, array_like=True):
     write: int
 
 
+class Score(Struct, frozen=True):
+    """The result of one half of the standard benchmark."""
+
+    writes_per_second: float
+    median_ms: float
+
+
 class BenchState(Struct):
-    """The replicated registers, and the last report of each member."""
+    """The replicated registers, the last report of each member, and the latest scores."""
 
     registers: dict[int, Register] = {}
     writes: int = 0
     """The number of writes applied."""
     reports: dict[str, Report] = {}
     """Reports by member id, the newest last."""
+    scores: dict[int, Score] = {}
+    """Scores by the number of writes in flight."""
 
     @command
     def put(self, context: Context, key: int, value: str) -> int:
@@ -55,6 +64,11 @@ class BenchState(Struct):
     def report(self, context: Context, report: Report) -> None:
         """Replace a member's last report."""
         store_report(self.reports, report)
+
+    @command
+    def set_scores(self, context: Context, scores: dict[int, Score]) -> None:
+        """Replace the scores, so that all windows show the same ones."""
+        self.scores = scores
 
     def read(self, key: int) -> Register | None:
         """Return a register; None if it was never written."""

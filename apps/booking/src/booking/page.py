@@ -1,27 +1,85 @@
 """Renders the plan. Each slot is a card with one button."""
 
 from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import partial
+from typing import Any
 
 from booking.state import MAX_LENGTH, Plan, Slot
 from wraft.web import App, Room
 from wraft.web import html as h
 
 
+@dataclass
+class Window:
+    """What only this window knows."""
+
+    is_editing: bool = False  # The organiser corrects and reorders the slots.
+
+
 def view(plan: Plan, room: Room[Plan]) -> h.Element:
     """Show the plan."""
     room.set_title(plan.title, (slot.label for slot in plan.slots.values()))
+    may_edit = room.can_write and room.is_owner
+    window = room.local(Window)
     hint = "Who takes what?"
-    example = "A seat, a tool, a time"
     name = h.input(value=plan.title, on_change=room.do.rename, placeholder=hint, aria_label="Title")
-    entry = h.input(name="label", placeholder=example, aria_label="New slot", maxlength=MAX_LENGTH)
-    form = h.form(entry, h.button("Add"), on_submit=room.do.add)
+    row = editor if window.is_editing else card
+    toggle = h.button(
+        "Done" if window.is_editing else "Edit slots",
+        on_click=partial(setattr, window, "is_editing", not window.is_editing),
+        class_="toggle-editing",
+    )
     empty = "Name the plan, add what people can take, then invite them."
     return h.main(
-        h.h1((h.span(plan.title, aria_hidden="true"), name) if room.can_write else plan.title),
-        h.ul((card(room, id, slot) for id, slot in plan.slots.items()), class_="slots"),
-        not plan.slots and h.p(empty if room.can_write else "The plan is still empty."),
-        room.can_write and form,
+        h.h1((h.span(plan.title, aria_hidden="true"), name) if may_edit else plan.title or hint),
+        h.div((notice(room, text) for text in plan.notices.get(room.me.id, ())), role="status"),
+        h.ul((row(room, id, slot) for id, slot in plan.slots.items()), class_="slots"),
+        not plan.slots and h.p(empty if may_edit else "The plan is still empty."),
+        may_edit and (add_form(room), bool(plan.slots or window.is_editing) and toggle),
         class_="booking",
+    )
+
+
+def add_form(room: Room[Plan]) -> h.Element:
+    """The field for new slots. Several pasted lines become one slot each."""
+
+    def paste(event: Any) -> None:
+        labels = [line for line in event.clipboardData.getData("text").splitlines() if line.strip()]
+        if len(labels) > 1:
+            event.preventDefault()
+            for label in labels:
+                room.do.add(label)
+
+    entry = h.input(
+        name="label",
+        placeholder="A seat, a tool, a time",
+        aria_label="New slot",
+        maxlength=MAX_LENGTH,
+        on_paste=h.with_event(paste),
+    )
+    return h.form(entry, h.button("Add"), on_submit=room.do.add)
+
+
+def notice(room: Room[Plan], text: str) -> h.Element:
+    """Tell the user what the organiser has done to their slot."""
+    dismiss = h.button("OK", on_click=lambda: room.do.dismiss(text))
+    return h.p(h.span(text), room.can_write and dismiss, class_="notice", key=text)
+
+
+def editor(room: Room[Plan], id: str, slot: Slot) -> h.Element:
+    """Let the organiser correct and move a slot."""
+    return h.li(
+        h.input(
+            value=slot.label,
+            maxlength=MAX_LENGTH,
+            aria_label=f"Label: {slot.label}",
+            on_change=lambda label: room.do.relabel(id, label),
+        ),
+        h.button("↑", on_click=lambda: room.do.move(id, -1), aria_label=f"Move up: {slot.label}"),
+        h.button("↓", on_click=lambda: room.do.move(id, 1), aria_label=f"Move down: {slot.label}"),
+        key=id,
+        class_="editing",
     )
 
 

@@ -20,20 +20,48 @@ class Plan(Struct):
 
     title: str = ""
     slots: dict[str, Slot] = {}
+    notices: dict[str, list[str]] = {}
+    """By person, what an organiser has done to their slots, until they have read it."""
 
     @command
     def rename(self, context: Context, title: str) -> None:
+        require_organiser(context)
         self.title = title.strip()[:MAX_LENGTH]
 
     @command
     def add(self, context: Context, label: str, id: str = NEW_ID) -> None:
+        require_organiser(context)
         if label.strip():
             self.slots.setdefault(id, Slot(label.strip()[:MAX_LENGTH]))
 
     @command
+    def relabel(self, context: Context, id: str, label: str) -> None:
+        require_organiser(context)
+        if not (label := label.strip()[:MAX_LENGTH]):
+            raise Refused("A slot needs a label.")
+        if (slot := self.slots.get(id)) and slot.label != label:
+            self.slots[id] = Slot(label, slot.holder, slot.name)
+            self._notify(slot.holder, f"Your slot “{slot.label}” is now called “{label}”.")
+
+    @command
+    def move(self, context: Context, id: str, places: int) -> None:
+        """Move a slot down, or up if `places` is negative."""
+        require_organiser(context)
+        if id in self.slots:
+            order = list(self.slots)
+            place = max(0, order.index(id) + places)
+            order.remove(id)
+            order.insert(place, id)
+            self.slots = {one: self.slots[one] for one in order}
+
+    @command
     def restore(self, context: Context, id: str, slot: Slot) -> None:
-        if not self.slots.setdefault(id, slot).holder:
+        """Bring back a slot, or its booking, from another version of the plan."""
+        if (current := self.slots.get(id)) is None:
+            require_organiser(context)
             self.slots[id] = slot
+        elif not current.holder:
+            self.slots[id] = Slot(current.label, slot.holder, slot.name)
 
     @command
     def take(self, context: Context, id: str, name: str) -> None:
@@ -49,6 +77,8 @@ class Plan(Struct):
             raise Refused("Only the organiser can free somebody else's slot.")
         if (slot := self.slots.get(id)) and slot.holder == holder:  # not a later holder's
             self.slots[id] = Slot(slot.label)
+            if context.sender != holder:
+                self._notify(holder, f"The organiser has freed your slot “{slot.label}”.")
 
     @command
     def remove(self, context: Context, id: str) -> None:
@@ -56,3 +86,18 @@ class Plan(Struct):
             raise Refused("Only the organiser can remove slots.")
         if (slot := self.slots.pop(id, None)) and slot.holder:
             raise Refused(f"{slot.name} has taken {slot.label} meanwhile, so it stays.")
+
+    @command
+    def dismiss(self, context: Context, notice: str) -> None:
+        if notice in self.notices.get(context.sender, ()):
+            self.notices[context.sender].remove(notice)
+
+    def _notify(self, person: str, notice: str) -> None:
+        if person and notice not in self.notices.setdefault(person, []):
+            self.notices[person].append(notice)
+
+
+def require_organiser(context: Context) -> None:
+    """Refuse a guest's command."""
+    if not context.is_owner:
+        raise Refused("Only the organiser can change the plan.")

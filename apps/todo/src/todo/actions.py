@@ -116,6 +116,7 @@ def save_edit(room: Room[TodoState]) -> None:
     old = window.edit.old.title
     title = trim(window.edit.text)
     if title != old:
+        title = " ".join(title.splitlines())  # The field wraps, but a title is one line.
         if unsaved.refused_changes(room, id):
             if title:
                 retry(room, id, title)
@@ -265,7 +266,7 @@ def allow_dragging(room: Room[TodoState], node: Any) -> None:
                         delay=LONG_PRESS,
                         delayOnTouchOnly=True,
                         emptyInsertThreshold=0,  # Otherwise a removed group attracts the row.
-                        filter="input, button",
+                        filter="input, textarea, button, a",
                         preventOnFilter=False,
                         onChoose=on_choose,
                         onStart=on_start,

@@ -1,5 +1,6 @@
 """Renders the todo list as a function of the shared state and this window's own state."""
 
+import re
 from collections.abc import Iterator
 from functools import partial
 from secrets import token_hex
@@ -15,6 +16,8 @@ from wraft.web import html as h
 HINT = "What needs to be done?"
 FILTERS = {"/": "All", "/active": "Active", "/completed": "Completed"}
 MAX_ROWS = 500  # until the user asks for all; 10,000 rows take seconds to draw
+# Other schemes, such as javascript:, could run code. Final punctuation belongs to the sentence.
+ADDRESS = re.compile(r"\b(https?://(?:[^\s<>()]|\([^\s<>()]*\))+(?<![.,;:!?'\"”]))", re.IGNORECASE)
 
 text_input = partial(h.input, dir="auto", autocomplete="off", enterkeyhint="done")
 button = partial(h.button, type="button")
@@ -198,7 +201,9 @@ def row(  # noqa: PLR0917  (keywords would slow down a long list)
     return h.li(
         h.div(
             toggle,
-            h.label(todo.title, dir="auto", on_dblclick=edit if room.can_write else None),
+            h.label(
+                with_links(todo.title), dir="auto", on_dblclick=edit if room.can_write else None
+            ),
             destroy if room.can_write and not failed else None,
             note is None or h.div(remark(room, id, todo, note), class_="note", id=f"note-{id}"),
             class_="view",
@@ -217,6 +222,18 @@ def row(  # noqa: PLR0917  (keywords would slow down a long list)
     )
 
 
+def with_links(title: str) -> h.Child:
+    """A title in which each web address is a link."""
+    if "://" not in title:
+        return title
+    return [
+        h.a(part, href=part, target="_blank", rel="noreferrer", draggable="false")
+        if number % 2
+        else part
+        for number, part in enumerate(ADDRESS.split(title))
+    ]
+
+
 def remark(room: Room[TodoState], id: str, todo: Todo, note: Note) -> h.Child:
     """Show that an item is pending, or why its text was refused and what the user can do."""
     if not note.error:
@@ -230,10 +247,13 @@ def remark(room: Room[TodoState], id: str, todo: Todo, note: Note) -> h.Child:
 
 
 def edit_field(edit: actions.Edit, room: Room[TodoState]) -> h.Element:
-    """The input in the row that is being edited."""
+    """The field in the row that is being edited. The styles make it as tall as `data-text`."""
     save = partial(actions.save_edit, room)
-    return text_input(
+    field = h.textarea(
         class_="edit",
+        rows=1,
+        dir="auto",
+        enterkeyhint="done",
         aria_label=f"New text for: {edit.old.title}",
         aria_invalid=bool(too_long(edit.text)),
         value=edit.text,
@@ -242,6 +262,7 @@ def edit_field(edit: actions.Edit, room: Room[TodoState]) -> h.Element:
         on_blur=save,
         on_key={"Enter": save, "Escape": partial(setattr, room.local(Window), "edit", None)},
     )
+    return h.div(field, class_="growing", data_text=edit.text)
 
 
 def editor_frame(people: tuple[Person, ...]) -> h.Element:

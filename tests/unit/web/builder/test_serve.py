@@ -16,6 +16,7 @@ from pathlib import Path
 import pytest
 from websockets.http11 import Request
 
+from tests.unit.keeper.running import last_refusal
 from tests.unit.web.http_requests import FOREIGN_HOSTS, UPGRADE, ask
 from tests.waiting import eventually
 from tools.harness.keeper_client import KeeperClient
@@ -300,6 +301,21 @@ def test_without_a_domain_a_foreign_host_gets_nothing(site: Path) -> None:
                 assert ask(port, path, Host=host, **UPGRADE)[0].status == status
             for host in FOREIGN_HOSTS:
                 assert ask(port, path, Host=host, **UPGRADE)[0].status == 403
+
+
+async def test_in_a_container_any_name_gets_the_site_and_localhost_also_the_keeper(
+    site: Path,
+) -> None:
+    with command(site, "--keep", str(site.parent / "kept"), "--host", "0.0.0.0") as (port, _):
+        assert "keepers" in json.loads(ask(port, "/site.json", Host="a.wraft.localhost:9")[1])
+        for header in "Host", "X-Forwarded-Host":
+            settings = json.loads(ask(port, "/site.json", **{header: "box.example"})[1])
+            assert "keepers" not in settings
+        async with KeeperClient(port) as ann:
+            await ann.ask(ann.hello(host="a.wraft.localhost:9"))  # the published port
+        async with KeeperClient(port) as eve:
+            await eve.send(eve.hello(host="box.example:443"))
+            assert "--keep-host" in (await last_refusal(eve)).message
 
 
 def test_a_public_site_admits_only_its_own_pages_and_programs(site: Path) -> None:

@@ -72,7 +72,7 @@ class RunForm:
     def view(self, *, running: bool, complete: bool) -> h.Element:
         """The form. A run can start only if the cluster is `complete`: it has all its voters."""
         action = h.button(
-            "Stop" if running else "Start",
+            "Stop" if running else "Start with these settings",
             class_=["main", running and "stop"],
             disabled=not (running or complete),
             autofocus=not self._focused and self._submissions,
@@ -82,7 +82,7 @@ class RunForm:
         return h.form(
             h.fieldset(settings, disabled=running, aria_label="Settings"),
             action,
-            on_submit=lambda **_: self._stop() if running else self.start(),
+            on_submit=lambda **_: self._stop() if running else self._submit(),
         )
 
     @h.memo
@@ -125,7 +125,7 @@ class RunForm:
     def _set(self, name: str, text: str) -> None:
         self._texts[name] = text
 
-    def start(self) -> None:
+    def _submit(self) -> None:
         """Start a run with the current settings, or show which of them is invalid."""
         plan, errors = read_form(self._texts)
         self._submissions += 1

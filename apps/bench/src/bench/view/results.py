@@ -14,14 +14,14 @@ from wraft.web import FullRoom
 from wraft.web import html as h
 
 
-def results(run: RunModel) -> h.Element:
-    """One tile for each number, a summary, and the check of the last run."""
-    figures = run.figures()
+def results(run: RunModel) -> h.Element | None:
+    """One tile for each number, a summary, and the check of this window's last run, if any."""
+    if not (figures := run.figures()):
+        return None
     names = ("rate", "p50", "p95", "p99", "max", "errors")
-    summary = run.summary() or "This window has not run a benchmark yet."
     return h.div(
         h.dl((_tile(name, figures.get(name, NONE)) for name in names), class_="tiles"),
-        h.p(summary, class_="summary", data_testid="summary"),
+        h.p(run.summary(), class_="summary", data_testid="summary"),
         h.p(run.verdict() or None, class_="verdict", role="status", data_testid="verdict"),
         class_="figures",
     )

@@ -87,6 +87,7 @@ class Handshake:
     header protects users of browsers, and other programs could forge it.
 
     :param pages: makes the status page of each path
+    :param requires_localhost: reject requests for other host names
     """
 
     def __init__(
@@ -94,7 +95,10 @@ class Handshake:
         introducer: Introducer,
         pages: Mapping[str, Callable[[], Response]],
         settings: Settings,
+        *,
+        requires_localhost: bool = False,
     ) -> None:
+        self._requires_localhost = requires_localhost
         self._introducer = introducer
         self._pages = pages
         self._settings = settings
@@ -115,10 +119,11 @@ class Handshake:
         """Return a page, or a `Visitor` if a WebSocket should open. See `may_connect`."""
         settings = self._settings
         hosts = map(str.lower, request.headers.get_all("Host"))
-        if settings.is_local and not all(map(_LOCAL_HOST.fullmatch, hosts)):
+        if self._requires_localhost and not all(map(_LOCAL_HOST.fullmatch, hosts)):
             return self._reject(
                 http.HTTPStatus.FORBIDDEN,
-                "Open this site at localhost. Other host names need `wraft web serve --domain`.\n",
+                "Open this site at localhost. To allow other host names, start the server with"
+                " `--host 0.0.0.0` (for `make demo`: HOST=0.0.0.0), or with `--domain NAME`.\n",
             )
         forwarded = request.headers.get_all(HEADER)
         address = self._addresses.find(peer, forwarded)

@@ -93,7 +93,12 @@ class Server:
         # A proxy passes every path of a site on, so the metrics would be public.
         hides_metrics = settings.metrics_address or settings.site
         public_pages = {HEALTH_PATH: self._health_page} if hides_metrics else self._pages
-        self._handshake = Handshake(self._introducer, public_pages, settings)
+        self._handshake = Handshake(
+            self._introducer,
+            public_pages,
+            settings,
+            requires_localhost=settings.is_local and self._address[0] in _LOOPBACK,
+        )
         self._clients: Clients
         self._keeper: KeeperServer | None = None
         self._exits = contextlib.AsyncExitStack()
@@ -128,7 +133,8 @@ class Server:
     async def __aenter__(self) -> Self:
         settings = self._settings
         keeping = self._settings.keeping
-        if keeping and not keeping.hosts and self._address[0] not in _LOOPBACK:
+        is_exposed = self._address[0] not in _LOOPBACK
+        if keeping and not keeping.hosts and is_exposed and not settings.is_local:
             raise KeeperError(
                 "a keeper that other machines can reach must know its host name, or another"
                 " keeper could impersonate its members. Add --keep-host NAME for"
@@ -162,7 +168,9 @@ class Server:
         name, _, port = host.rpartition(":")
         is_local = name in _LOOPBACK or name.endswith(".localhost")
         sockets = self._listener.sockets if self._listener else ()
-        return is_local and any(port == str(one.getsockname()[1]) for one in sockets)
+        is_own_port = any(port == str(one.getsockname()[1]) for one in sockets)
+        # A container or a tunnel may forward another port to a development server.
+        return is_local and (is_own_port or self._settings.is_local)
 
     def _bound_address(self) -> tuple[str, int]:
         if self._listener is None or not self._listener.sockets:
@@ -235,7 +243,8 @@ def serve(
     :param keep: also run a keeper, with its database in this directory; see `--keep`
     :param keep_hosts: the host names at which members reach the keeper; see `--keep-host`
     :param site: for `wraft web`; yields the HTTP response to a request for any other path
-    :param is_local: reject requests for host names outside `localhost`, to prevent DNS rebinding
+    :param is_local: this is a development server. Its keeper serves `localhost` on any port. On a
+        loopback address, it rejects requests for other host names, to prevent DNS rebinding
     :raises TypeError: a list is given as a single string.
     :raises ValueError: the port is out of range, the secret is too short, or an origin, proxy or
         host name is malformed.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from wraft.core import is_keeper
@@ -90,15 +91,16 @@ class Internals:
 
         Keepers stay connected. A second call replaces the duration of the first.
         """
-        self._exclude(frozenset(self.links))
         if self._reconnect is not None:
             self._reconnect.cancel()
-        self._reconnect = asyncio.get_running_loop().call_later(seconds, self._exclude, frozenset())
+        self._set_isolated(is_isolated=seconds > 0)
+        reconnect = partial(self._set_isolated, is_isolated=False)
+        self._reconnect = asyncio.get_running_loop().call_later(seconds, reconnect)
 
-    def _exclude(self, peers: frozenset[str]) -> None:
+    def _set_isolated(self, *, is_isolated: bool) -> None:
+        self._transport.exclude_peers(frozenset(self.links if is_isolated else ()))
         for relay in self._relays:
-            relay.pause_relay(is_paused=bool(peers))
-        self._transport.exclude_peers(peers)
+            relay.pause_relay(is_paused=is_isolated)
 
     @property
     def isolated_for(self) -> float:

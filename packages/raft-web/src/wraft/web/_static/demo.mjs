@@ -1,10 +1,14 @@
 // The demo's front page: says what the three windows are doing, and ticks off each suggestion once
 // their reports confirm it.
-import { setText, siteOrigins, Windows } from "./windows.mjs";
+import { answers, setText, siteOrigins, Windows } from "./windows.mjs";
 
 const byId = (id) => document.getElementById(id);
 const isLocal = /(^|\.)localhost$/.test(location.hostname);
 const isBench = new URLSearchParams(location.search).has("bench") && Boolean(byId("run-bench"));
+
+const SEAT = "Last seat: free";
+// In milliseconds. A relay often connects before WebRTC does, which is not worth a mention.
+const RELAY_DELAY = 3000;
 
 // Derives the state of the cluster from its members' reports.
 function survey(windows) {
@@ -23,13 +27,14 @@ function survey(windows) {
     isFormed: running.some(({ report }) => report.voters === windows.length),
     pending: running.filter(({ report }) => report.pending > 0),
     lastIndex: Math.max(0, ...running.map(({ report }) => report.log.at(-1)?.index ?? 0)),
-    lastCommand:
-      leader?.report.log.findLast((entry) => entry.isCommand && entry.isCommitted)?.index ?? 0,
+    lastCommand: leader?.report.log.findLast((entry) => entry.command && entry.isCommitted),
+    usesRelay: running.some(({ report }) => report.isRelayed),
     isServerDown: running.length > 0 && running.every(({ report }) => report.introducer === "lost"),
   };
 }
 
-function summarize({ running, present, absent, leader, term, isFormed, isServerDown }, windows) {
+function summarize(cluster, windows, isBlocked) {
+  const { running, present, absent, leader, term, isFormed, isServerDown } = cluster;
   const failed = windows.filter(({ error }) => error).map(({ name }) => name);
   let failure = failed.length
     ? ` See the error in ${new Intl.ListFormat("en").format(failed)}.`
@@ -38,11 +43,17 @@ function summarize({ running, present, absent, leader, term, isFormed, isServerD
     failure = " To reconnect a window, run “make demo” again.";
   }
   if (leader && isFormed) {
+    const relay = isBlocked ? " WebRTC is blocked here, so the server relays." : "";
+    const result = running.find(({ report }) => report.headline)?.report.headline;
+    if (result && !failure) return `${result}${relay}`;
     const who =
       present.length === 3
         ? "All three windows are connected."
         : "Two of three windows are a majority.";
-    return `${leader.name} leads in term ${term}. ${who}${isServerDown ? " The server is down." : ""}${failure}`;
+    return `${leader.name} leads in term ${term}. ${who}${relay}${isServerDown ? " The server is down." : ""}${failure}`;
+  }
+  if (isBlocked && isServerDown) {
+    return "WebRTC is blocked here, so the windows need the server. Start it again.";
   }
   if (failure) return `The cluster is not complete.${failure}`;
   if (!running.length && absent.length === 3) {
@@ -64,13 +75,19 @@ function summarize({ running, present, absent, leader, term, isFormed, isServerD
 // what has happened once it has. Visitors may follow the suggestions in any order.
 function newChecks() {
   let firstIndex, previous, waiting, indexAtStop;
+  const refusals = new Map(); // A window may still show those of an earlier visit.
   return {
     add({ leader, lastIndex, lastCommand }) {
       if (leader) firstIndex ??= lastIndex;
       return (
-        lastCommand > firstIndex &&
-        `A majority stored it as entry ${lastCommand}, so it is committed.`
+        lastCommand?.index > firstIndex &&
+        `A majority stored it as entry ${lastCommand.index}, so it is committed.`
       );
+    },
+    refuse({ running }) {
+      const slower = running.find((one) => one.report.refused > refusals.get(one));
+      for (const one of running) refusals.set(one, one.report.refused);
+      return slower && `${slower.name} came second in the log, so the rule refused it.`;
     },
     elect({ leader, term, absent, isFormed }) {
       if (!leader || !isFormed) return false;
@@ -94,22 +111,81 @@ function newChecks() {
     },
     serverless({ isServerDown, lastIndex, lastCommand }) {
       indexAtStop = isServerDown ? (indexAtStop ?? lastIndex) : undefined;
-      return lastCommand > indexAtStop && `Entry ${lastCommand} was committed without any server.`;
+      return (
+        lastCommand?.index > indexAtStop &&
+        `Entry ${lastCommand.index} was committed without any server.`
+      );
     },
   };
+}
+
+function showPython(isShown) {
+  byId("python").hidden = !isShown;
+  byId("show-python").ariaExpanded = String(isShown);
+  setText(byId("show-python"), `${isShown ? "Hide" : "Show"} the Python`);
+}
+
+function showCommand({ command, index } = { command: "add", index: 0 }) {
+  for (const code of document.querySelectorAll("[data-command]")) {
+    code.hidden = code.dataset.command !== command;
+  }
+  const caption = index ? `Entry ${index} ran this command` : "Adding an item runs this command";
+  setText(byId("python-caption"), `· ${caption} in each window:`);
+}
+
+// Adds an item. Once two windows have it, both try to change it from the title that they have seen.
+function race(windows) {
+  const id = `seat-${Date.now()}`;
+  const rivals = survey(windows.all).present.slice(0, 2);
+  const propose = (one, command, given) =>
+    one.send({ kind: "proposal", json: JSON.stringify({ command, arguments: { id, ...given } }) });
+  const start = survey(windows.all).lastIndex;
+  const hasItem = ({ report }) =>
+    report?.log.some((entry) => entry.index > start && entry.command && entry.isCommitted);
+  windows.addEventListener("change", function take() {
+    if (rivals.every(({ report }) => report) && !rivals.every(hasItem)) return;
+    windows.removeEventListener("change", take);
+    for (const one of rivals)
+      propose(one, "retitle", { title: `Last seat: ${one.name}`, old: SEAT });
+  });
+  propose(rivals[0], "add", { title: SEAT });
 }
 
 function run(origins) {
   const app = isBench ? "demo-bench" : "demo-todo";
   const windows = new Windows(byId("windows"), origins, app);
   const steps = [...document.querySelectorAll("#suggestions li")];
-  let checks, results;
+  let checks, results, relayTimer;
+  let isBlocked = false;
+
+  function watchRelay({ usesRelay, present }) {
+    if (usesRelay) {
+      relayTimer ??= setTimeout(() => {
+        isBlocked = true;
+        windows.update();
+      }, RELAY_DELAY);
+    } else {
+      clearTimeout(relayTimer);
+      relayTimer = undefined;
+      if (present.length >= 2) isBlocked = false;
+    }
+    const path = isBlocked
+      ? "to the others through the server, which cannot read the messages"
+      : "directly to the others over WebRTC";
+    setText(byId("path"), path);
+    byId("serverless")?.toggleAttribute("hidden", isBlocked);
+  }
 
   windows.addEventListener("change", () => {
+    if (byId("windows").hidden) return;
     const cluster = survey(windows.all);
-    setText(byId("summary"), summarize(cluster, windows.all));
+    watchRelay(cluster);
+    setText(byId("summary"), summarize(cluster, windows.all, isBlocked));
+    if (isBench) return;
+    if (cluster.lastCommand) showCommand(cluster.lastCommand);
+    byId("race").toggleAttribute("disabled", !(cluster.leader && cluster.isFormed));
     for (const { id } of steps) results[id] ||= checks[id](cluster);
-    const next = steps.find(({ id }) => !results[id]);
+    const next = steps.find(({ id, hidden }) => !results[id] && !hidden);
     for (const step of steps) {
       setText(step.querySelector("output"), results[step.id] || "");
       step.classList.toggle("done", Boolean(results[step.id]));
@@ -121,7 +197,6 @@ function run(origins) {
   const tabs = new BroadcastChannel(app);
   tabs.onmessage = () => {
     for (const one of windows.all) one.close();
-    windows.update();
     byId("windows").hidden = byId("start-over").hidden = true;
     refuse("The demo now runs in another tab. Reload this page to continue here.");
   };
@@ -129,10 +204,15 @@ function run(origins) {
 
   const start = (isNew) => {
     [checks, results] = [newChecks(), {}];
+    showCommand();
     windows.start({ isNew, route: isBench ? "/run" : "/" });
   };
   byId("start-over").onclick = () => start(true);
   byId("start-over").hidden = false;
+  byId("race")?.addEventListener("click", () => {
+    showPython(true);
+    race(windows);
+  });
   start(isBench);
 }
 
@@ -141,37 +221,68 @@ function refuse(...explanation) {
   byId("summary").replaceChildren(...explanation);
 }
 
-const conditions = { local: isLocal, bench: isBench, todo: !isBench };
+// Says why there are no windows, and what works instead.
+function offerAlternatives(reason) {
+  refuse(`${reason} You can still try these:`);
+  byId("share").hidden = !isSecureContext;
+  byId("alternatives").hidden = false;
+}
+
+// The last suggestion stops the server. After that, sw.js answers from this cache.
+async function cacheLinkedPages(hasVisualization) {
+  const urls = ["licences.txt"];
+  if (hasVisualization) {
+    const folder = new URL("visualization/", location.href);
+    const html = await (await fetch(folder)).text();
+    const page = new DOMParser().parseFromString(html, "text/html");
+    const files = [...page.querySelectorAll("link[href]:not([rel=icon]), script[src]")];
+    const paths = ["", ...files.map((one) => one.getAttribute("href") ?? one.getAttribute("src"))];
+    urls.push(...paths.map((path) => new URL(path, folder).href));
+  }
+  const name = new URL("linked/", location.href).href;
+  await caches.delete(name);
+  await (await caches.open(name)).addAll(urls);
+}
+
+const origins = await siteOrigins().catch(() => undefined);
+const canRun = origins?.length >= 3 && origins.includes(location.origin);
+const conditions = { local: isLocal, bench: isBench, todo: !isBench, windows: canRun };
 for (const element of document.querySelectorAll("[data-if]")) {
   if (conditions[element.dataset.if]) element.hidden = false;
   else element.remove();
 }
 
-// The visualization is built separately, so a site may lack it.
-fetch("visualization/", { method: "HEAD" }).then(
-  ({ ok }) => (byId("visualization").hidden = !ok),
-  () => {},
-);
+showCommand();
+if (!isBench) {
+  showPython(!canRun || matchMedia("(min-width: 50rem) and (min-height: 54rem)").matches);
+  byId("show-python").onclick = () => {
+    showPython(byId("python").hidden);
+    byId("python").scrollIntoView({ block: "nearest" });
+  };
+}
 
-const origins = await siteOrigins().catch(() => undefined);
-if (!window.RTCPeerConnection) {
-  refuse(
-    "The windows cannot connect, because this browser has no WebRTC. Enable it, or use another browser.",
-  );
+if (canRun) {
+  run(origins);
 } else if (!origins) {
   refuse(
     "The windows cannot start, because site.json did not load. Check that the server is running, then reload.",
   );
 } else if (origins.length < 3) {
-  refuse(
-    `Three windows need three host names, but this site has ${origins.length || "none listed"}. The apps above work with one.`,
+  offerAlternatives(
+    `Three windows need three host names, but this site has ${origins.length || "none listed"}.`,
   );
-} else if (!origins.includes(location.origin)) {
+} else if (await answers(origins[0])) {
   const href = origins[0] + location.pathname + location.search;
   refuse(
     "The windows run at ",
     Object.assign(document.createElement("a"), { href, textContent: href }),
   );
 } else {
-  run(origins);
+  offerAlternatives(`Three windows need three host names, but only ${location.host} answers.`);
 }
+if (!canRun) byId("run-bench")?.remove();
+
+// The visualization is built separately, so a site may lack it.
+const { ok } = await fetch("visualization/").catch(() => ({ ok: false }));
+byId("visualization").hidden = byId("watch").hidden = !ok;
+if (canRun && isLocal) await cacheLinkedPages(ok).catch(console.warn);

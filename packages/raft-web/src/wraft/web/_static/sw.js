@@ -13,6 +13,8 @@ const scope = registration.scope;
 const name = scope + VERSION;
 const VERSIONED = /^(pyodide|packages|static)\//;
 const IMAGE = /\.(gif|jpe?g|png|svg|webp)$/;
+// One local address serves many sites in turn, and each of them changes with every build.
+const IS_LOCAL = /^((.+\.wraft\.)?localhost|127\.0\.0\.1|\[::1\])$/.test(location.hostname);
 const TYPES = { css: "text/css", js: "text/javascript", mjs: "text/javascript" };
 
 // Hosts inject scripts into pages and minify them, so a digest would not match. Instead, a page's
@@ -104,6 +106,8 @@ async function settings(request) {
 }
 
 async function page(request, path) {
+  const current = IS_LOCAL && (await fetch(request).catch(() => undefined));
+  if (current) return current;
   const found = await caches.match(scope + path, { cacheName: name });
   if (!found) return fetch(request);
   const { origin, pathname, search } = new URL(request.url);
@@ -116,7 +120,8 @@ async function versioned(request, path) {
   if (found) return found;
   const response = await (path in DIGESTS ? fetchFile(path) : fetch(request));
   const copy = response.clone();
-  if (response.ok) caches.open(name).then((cache) => cache.put(request, copy));
+  const isForeign = IS_LOCAL && !(path in DIGESTS); // Its name need not contain a version.
+  if (response.ok && !isForeign) caches.open(name).then((cache) => cache.put(request, copy));
   return response;
 }
 
@@ -137,5 +142,8 @@ addEventListener("fetch", (event) => {
     event.respondWith(versioned(request, path));
   } else if (path === "site.json") {
     event.respondWith(settings(request));
+  } else if (IS_LOCAL) {
+    // The demo caches what it links to, because it asks its visitor to stop the server.
+    event.respondWith(fetch(request).catch(() => caches.match(request)));
   }
 });

@@ -44,6 +44,11 @@ export async function siteOrigins() {
   ];
 }
 
+export async function answers(url) {
+  const signal = AbortSignal.timeout(LOAD_TIMEOUT);
+  return Boolean(await fetch(url, { mode: "no-cors", cache: "no-store", signal }).catch(() => {}));
+}
+
 class AppWindow {
   frame; // undefined while the window is closed
   report; // undefined unless its member runs
@@ -117,15 +122,9 @@ class AppWindow {
   async #checkLoaded(frame) {
     const isMissing = () => frame === this.frame && !this.#hasLoaded;
     if (!isMissing()) return;
-    /** @type {RequestInit} */
-    const options = {
-      mode: "no-cors",
-      cache: "no-store",
-      signal: AbortSignal.timeout(LOAD_TIMEOUT),
-    };
-    const answers = await fetch(this.url, options).catch(() => false);
+    const isReachable = await answers(this.url);
     if (!isMissing()) return;
-    this.#startError = answers
+    this.#startError = isReachable
       ? `${this.url.host} must serve this site, and list ${location.host} in its frame-ancestors header.`
       : `${this.url.host} cannot be reached. Check that the server is running, and its name and certificate.`;
     this.#group.update();

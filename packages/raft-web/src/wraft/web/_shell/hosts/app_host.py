@@ -51,8 +51,6 @@ def start(settings: str, ticker: Any, screens: Any) -> None:
     except msgspec.DecodeError as error:
         screens.showError(*error_screen(InvalidConfig(str(error)), ""))
         return
-    if known.is_demo:  # A keeper's relay would hide that the windows need no server.
-        known = msgspec.structs.replace(known, keepers=())
     loop.use_ticker(ticker, window.document, is_framed=_is_framed())
     AppHost(Document(known, window, screens)).begin()
 

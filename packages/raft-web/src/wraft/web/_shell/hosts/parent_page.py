@@ -1,17 +1,18 @@
 """The connection to the page that shows this window beside two others (`_static/windows.mjs`).
 
 That page is the demo's front page, or that of `wraft web dev`. It sends an `Instruction`, and the
-window answers with a `Report` whenever that changes.
+window answers with a `Report` whenever that changes. The demo can also send a `Proposal`.
 """
 
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
-from wraft.core import MsgpackDecoder
+from wraft.core import MsgpackDecoder, Refused
 from wraft.core.unstable import (
     COMMAND,
     CONFIGURATION,
@@ -23,6 +24,7 @@ from wraft.core.unstable import (
 )
 from wraft.transport.common import JsonDecoder
 from wraft.web._shell.page.urls import is_own_origin
+from wraft.web._shell.ui.connection import UNREACHABLE
 
 if TYPE_CHECKING:
     from wraft.web._shell.hosts.tab import Tab
@@ -33,7 +35,10 @@ _REPORT_INTERVAL: Final = 0.15  # seconds
 _ISOLATION: Final = 3600.0
 """Seconds. Each report renews the isolation, so that it includes windows that have opened since."""
 _ENTRIES: Final = 4
+_SEARCHED_ENTRIES: Final = 32
+"""How far back to look for the original of a retried command."""
 _MAX_DESCRIPTION: Final = 60  # characters
+_BLOCKED: Final = "WebRTC is blocked here, and the site has no keeper that could relay instead."
 
 _decode_command: Final = MsgpackDecoder(object).decode
 
@@ -47,13 +52,20 @@ class Instruction(msgspec.Struct, frozen=True, rename="camel"):
     is_cut_off: bool = False
 
 
+class Proposal(msgspec.Struct, frozen=True):
+    """A command to propose here. The demo uses it to act in two windows at the same time."""
+
+    command: str
+    arguments: dict[str, str]
+
+
 class LogRow(msgspec.Struct, frozen=True, rename="camel"):
     """A log entry as the parent page shows it."""
 
     index: int
     term: int
     text: str
-    is_command: bool
+    command: str  # the name of its last command; "" if it has none, or only repeats an entry
     is_committed: bool
 
 
@@ -66,9 +78,12 @@ class Report(msgspec.Struct, frozen=True, rename="camel", kw_only=True):
     has_leader: bool
     voters: int  # 0 during a membership change
     peers: int  # how many are connected
+    is_relayed: bool  # a keeper relays to some of them, because WebRTC has not connected
     commit_index: int
     log: list[LogRow]
     pending: int  # this window's changes that are not committed yet
+    refused: int  # this window's refused changes that the app still shows
+    headline: str  # the text of the app's element with `data-headline`
     introducer: str  # an `IntroducerState`
     error: str
 
@@ -96,13 +111,17 @@ class ParentPage:
         document = self._document
         if not is_own_origin(document.address, document.settings.hosts, str(event.origin)):
             return
-        if getattr(event.data, "kind", None) != "instruction":
-            return
-        self._origin = str(event.origin)
-        self._instruction = JsonDecoder(Instruction).decode(event.data.json)
-        self._has_instruction.set()
-        if (presenter := self._tab.presenter) is not None:
-            presenter.room.internals.isolate(_ISOLATION if self._instruction.is_cut_off else 0)
+        kind = getattr(event.data, "kind", None)
+        presenter = self._tab.presenter
+        if kind == "instruction":
+            self._origin = str(event.origin)
+            self._instruction = JsonDecoder(Instruction).decode(event.data.json)
+            self._has_instruction.set()
+            if presenter is not None:
+                presenter.room.internals.isolate(_ISOLATION if self._instruction.is_cut_off else 0)
+        elif kind == "proposal" and document.settings.is_demo and presenter is not None:
+            proposal = JsonDecoder(Proposal).decode(event.data.json)
+            getattr(presenter.room.do, proposal.command)(**proposal.arguments)
 
     async def _report_changes(self) -> None:
         """Poll, because an observer of the log would slow down every write."""
@@ -121,17 +140,13 @@ class ParentPage:
 
 
 def _report_of(presenter: Presenter) -> Report:
+    room = presenter.room
     status = presenter.node.status()
-    log = [
-        LogRow(
-            entry.index,
-            entry.term,
-            describe_entry(entry)[:_MAX_DESCRIPTION],
-            is_command=entry.kind == COMMAND,
-            is_committed=entry.index <= status.commit_index,
-        )
-        for entry in latest_entries(presenter.node, _ENTRIES)
-    ]
+    entries = latest_entries(presenter.node, _SEARCHED_ENTRIES)
+    headline = presenter.document.window.document.querySelector("[data-headline]")
+    error = status.error or ("" if status.connected else presenter.network.error(status))
+    if error == UNREACHABLE and presenter.network.keepers is None:  # No window can be asleep.
+        error = _BLOCKED
     return Report(
         key=presenter.store.key,
         role=status.role.value,
@@ -139,41 +154,67 @@ def _report_of(presenter: Presenter) -> Report:
         has_leader=status.leader is not None,
         voters=len(status.voters) if status.configuration.settled else 0,
         peers=len(status.connected),
+        is_relayed=any(link.via_keeper for link in room.internals.links.values()),
         commit_index=status.commit_index,
-        log=log,
-        pending=sum(change.error is None for change in presenter.room.changes),
+        log=log_rows(entries, status.commit_index),
+        pending=sum(change.error is None for change in room.changes),
+        refused=sum(isinstance(change.error, Refused) for change in room.changes),
+        headline=str(headline.textContent) if headline else "",
         introducer=presenter.network.introducer_state(),
-        error=status.error or ("" if status.connected else presenter.network.error(status)),
+        error=error,
     )
 
 
-def describe_entry(entry: Entry) -> str:
-    """Summarize a log entry in a few words, such as `add “milk”`."""
+def log_rows(entries: Sequence[Entry], commit_index: int) -> list[LogRow]:
+    """Summarize each of the last entries in a few words, such as `add “milk”`."""
+    rows = []
+    next_sequence: dict[str, int] = {}
+    for entry in entries:
+        if entry.kind == COMMAND:
+            command, text = _describe_commands(entry, next_sequence)
+        else:
+            command, text = "", _describe_other(entry)
+        is_committed = entry.index <= commit_index
+        rows.append(LogRow(entry.index, entry.term, text[:_MAX_DESCRIPTION], command, is_committed))
+    return rows[-_ENTRIES:]
+
+
+def _describe_other(entry: Entry) -> str:
     if entry.kind == NOOP:
         return "new leader"
-    if entry.kind == CONFIGURATION:
-        configuration = decode_configuration(entry.data)
-        voters = len(configuration.voters)
-        members = len(configuration.members)
-        if configuration.is_joint:
-            return f"voters: {len(configuration.outgoing)} → {voters}"
-        return f"members: {members}, voters: {voters}"
-    if entry.kind != COMMAND:
+    if entry.kind != CONFIGURATION:
         return "skipped"
-    commands = decode_session_commands(entry.data).commands
-    if len(commands) == 1:
-        return _describe_command(commands[0])
-    return f"{len(commands)} commands" if commands else "timers"
+    configuration = decode_configuration(entry.data)
+    voters = len(configuration.voters)
+    if configuration.is_joint:
+        return f"voters: {len(configuration.outgoing)} → {voters}"
+    return f"members: {len(configuration.members)}, voters: {voters}"
 
 
-def _describe_command(data: bytes) -> str:
-    """Return a command's name, and its first text other than an id."""
+def _describe_commands(entry: Entry, next_sequence: dict[str, int]) -> tuple[str, str]:
+    """Return the name of an entry's last new command, and a summary of the new ones.
+
+    :param next_sequence: by client, the first number that no earlier entry has. This updates it
+    """
+    batch = decode_session_commands(entry.data)
+    if not batch.commands:
+        return "", "timers"
+    new = batch.commands[max(0, next_sequence.get(batch.client, 0) - batch.first) :]
+    if not new:
+        return "", "duplicate (a retry), not applied"
+    next_sequence[batch.client] = batch.sequences.stop
+    name, text = _describe_command(new[-1])
+    return name, text if len(new) == 1 else f"{len(new)} commands"
+
+
+def _describe_command(data: bytes) -> tuple[str, str]:
+    """Return a command's name, and that name with its first text other than an id."""
     try:
         fields = _decode_command(data)
     except (msgspec.DecodeError, TypeError):  # A dict with Structs as keys needs its type.
         fields = None
     if not isinstance(fields, dict):
-        return "command"
+        return "command", "command"
     name = str(fields.pop("type", "command"))
     texts = [value for field, value in fields.items() if field != "id" and isinstance(value, str)]
-    return f"{name} “{texts[0]}”" if texts else name
+    return name, f"{name} “{texts[0]}”" if texts else name

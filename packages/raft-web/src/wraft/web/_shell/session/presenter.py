@@ -321,7 +321,7 @@ class Presenter:
             has_met_others=self._has_met_others,
             may_recover=self.menu.majority.offers,
             should_recover=self.menu.majority.asks,
-            has_keepers=self.network.keepers is not None,
+            has_keepers=self.network.keepers is not None and not document.settings.is_demo,
             is_owner=room.ownership.is_owner,
             should_keep_owner_link=self._opens_links
             and room.app_uses_owners

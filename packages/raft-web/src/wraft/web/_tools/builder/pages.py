@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import ast
 import html
 import json
+import textwrap
 from base64 import b64encode
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from hashlib import sha256
 from importlib import resources
 from typing import Any
@@ -142,7 +144,19 @@ def demo_page(apps: Sequence[App], static: str) -> str:
         static=html.escape(static),
         bench=bench if any(app.name == "bench" for app in apps) else "",
         apps=links,
+        commands="".join(_command_sources(next(app for app in apps if app.name == "todo"))),
     )
+
+
+def _command_sources(todo: App) -> Iterator[str]:
+    """Yield a hidden element with the source of each command of the todo app."""
+    source = (todo.folder / "src/todo/state.py").read_text(encoding="utf-8")
+    lines = source.splitlines()
+    for node in ast.walk(ast.parse(source)):
+        if isinstance(node, ast.FunctionDef) and "command" in map(ast.unparse, node.decorator_list):
+            text = "\n".join(lines[node.decorator_list[0].lineno - 1 : node.end_lineno])
+            code = html.escape(textwrap.dedent(text))
+            yield f'<code data-command="{node.name}" hidden>{code}</code>'
 
 
 def check_page(static: str, imports: Mapping[str, str]) -> str:

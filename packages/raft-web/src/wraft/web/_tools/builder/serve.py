@@ -37,6 +37,7 @@ _VERSIONED: Final = re.compile(r"/(?:pyodide|packages|static)/[0-9a-f.]+/[^/]+$"
 _PUBLIC: Final = re.compile(r"(/[^./\\:][^/\\:]*)+")
 """A path that stays inside the folder, also on Windows, and has no hidden part such as `.env`."""
 _HOST_PORT: Final = re.compile(r":[0-9]+$")
+_LOCALHOST: Final = re.compile(r"(([\w.-]+\.)?localhost|127\.0\.0\.1|\[::1\])(:[0-9]+)?")
 _PIECE_BYTES: Final = 16_384
 """Several must fit into the introducer's send buffer, or each waits for a delayed ACK."""
 _TYPES: Final = {  # The machine's own table may lack some.
@@ -60,12 +61,14 @@ class Site:
     :param hosts: replaces `hosts` in `site.json`, unless it is empty. Only these hosts may show
         each other's pages in a frame
     :param has_keeper: add this server's keeper to `site.json` if that lists no keepers
+    :param is_keeper_local: that keeper serves only `localhost`, so pages at other names get none
     """
 
     folder: Path
     files: Mapping[str, bytes]
     hosts: Sequence[str] = ()
     has_keeper: bool = False
+    is_keeper_local: bool = False
 
     async def __call__(self, request: Request) -> AsyncGenerator[bytes, None]:
         """Yield the response in pieces."""
@@ -103,13 +106,16 @@ class Site:
             with suppress(FileNotFoundError):
                 if _is_inside(self.folder, file):
                     if name == "/site.json" and self.hosts:
-                        return HTTPStatus.OK, headers, io.BytesIO(self._settings(file))
+                        return HTTPStatus.OK, headers, io.BytesIO(self._settings(file, request))
                     return _open(file, request, headers, is_versioned=bool(_VERSIONED.search(name)))
         return HTTPStatus.NOT_FOUND, {"Content-Type": _TYPES[".txt"]}, io.BytesIO(b"Not found.\n")
 
-    def _settings(self, file: Path) -> bytes:
+    def _settings(self, file: Path, request: Request) -> bytes:
         settings: dict[str, Any] = json.loads(file.read_bytes()) | {"hosts": self.hosts}
-        if self.has_keeper and not settings.get("keepers"):
+        headers = request.headers
+        names = [*headers.get_all("Host"), *headers.get_all("X-Forwarded-Host")]
+        is_served = not self.is_keeper_local or all(map(_LOCALHOST.fullmatch, names))
+        if self.has_keeper and is_served and not settings.get("keepers"):
             settings["keepers"] = [KEEPER_PATH]
         return json.dumps(settings).encode()
 
@@ -201,14 +207,22 @@ def serve(folder: Path, domain: Sequence[str], **given: Any) -> int:
     if given["keep"]:
         given["keep_host"] = (*names, *given["keep_host"])
     options = cli.read_options(given)
-    site = Site(folder, {}, domain or _LOCAL_HOSTS, has_keeper=bool(given["keep"]))
+    site = Site(
+        folder,
+        {},
+        domain or _LOCAL_HOSTS,
+        has_keeper=bool(given["keep"]),
+        is_keeper_local=not given["keep_host"],
+    )
     options = replace(options, settings=replace(options.settings, site=site, is_local=not domain))
-    return cli.run("wraft web", options, partial(_announce, folder, domain))
+    return cli.run("wraft web", options, partial(_announce, folder, domain, options.host))
 
 
-def _announce(folder: Path, domains: Sequence[str], server: Server) -> None:
+def _announce(folder: Path, domains: Sequence[str], host: str, server: Server) -> None:
     origin = f"https://{domains[0]}" if domains else f"http://{_LOCAL_HOSTS[0]}:{server.port}"
     print(f"wraft web: serving {folder} on port {server.port}. Open\n\n    {origin}/\n")
-    if not domains:
+    if not domains and (host == "::1" or _LOCALHOST.fullmatch(host)):
         print("Only this machine can open it.")
+    elif not domains:
+        print(f"It listens on {host}. If another port is forwarded to it, put that in the address.")
     print("Ctrl-C stops the server.")

@@ -17,6 +17,7 @@ from msgspec.structs import replace
 from packaging.utils import canonicalize_name as canonical
 from packaging.utils import parse_wheel_filename
 
+from wraft.transport.common import Kind
 from wraft.transport.webrtc.unstable import is_broker_address
 from wraft.web._shell.page.settings import site_json
 from wraft.web._tools.builder import BuildError, Say, concurrently
@@ -325,7 +326,8 @@ def _write_pages(
         )
         pages[f"{app.name}/"] = page(config, scripts=scripts, empty_view=view.empty)
         if is_demo and (alias := DEMO_APPS.get(app.name)):
-            config |= {"name": alias, "parent_page": "demo"}
+            # The windows are the voters. A keeper only relays, and only if WebRTC is blocked.
+            config |= {"name": alias, "parent_page": "demo", "kind": Kind.DEVICES}
             pages[f"{alias}/"] = page(config, scripts=[f"../{static}framed.js", *scripts])
     pages["check/"] = check_page(f"../{static}", imports)
     if is_demo:

@@ -19,10 +19,15 @@ class Register(Struct, frozen=True, array_like=True):
     value: str
     write: int
 
+class Score(Struct, frozen=True):
+    writes_per_second: float
+    median_ms: float
+
 class BenchState(Struct):
     registers: dict[int, Register] = {}
     writes: int = 0
     reports: dict[str, Report] = {}
+    scores: dict[int, Score] = {}
 
     @command
     def put(self, context: Context, key: int, value: str) -> int:
@@ -37,6 +42,10 @@ class BenchState(Struct):
     @command
     def report(self, context: Context, report: Report) -> None:
         store_report(self.reports, report)
+
+    @command
+    def set_scores(self, context: Context, scores: dict[int, Score]) -> None:
+        self.scores = scores
 
     def read(self, key: int) -> Register | None:
         return self.registers.get(key)

@@ -1,0 +1,33 @@
+"""The demo describes each log entry, and labels a retry that is not applied again."""
+
+from msgspec import msgpack
+
+from wraft.core._state_machine.sessions import SessionCommands
+from wraft.core.unstable import COMMAND, Entry
+from wraft.web._shell.hosts.parent_page import log_rows
+
+
+def describe(*batches: tuple[str, int, str]) -> list[str]:
+    """Each batch has a client, its first sequence number, and a letter for each command."""
+    entries = []
+    for index, (client, first, titles) in enumerate(batches, start=1):
+        commands = tuple(msgpack.encode({"type": "add", "title": title}) for title in titles)
+        data = msgpack.encode(SessionCommands(client, first, first, commands))
+        entries.append(Entry(index=index, term=1, kind=COMMAND, data=data))
+    return [row.text for row in log_rows(entries, commit_index=len(entries))]
+
+
+def test_a_retry_is_labelled_even_if_its_original_is_out_of_view() -> None:
+    others = [("ben", number, "b") for number in range(1, 5)]
+    assert describe(("ann", 1, "a"), *others, ("ann", 1, "a"))[-2:] == [
+        "add “b”",
+        "duplicate (a retry), not applied",
+    ]
+
+
+def test_the_same_command_twice_is_no_duplicate() -> None:
+    assert describe(("ann", 1, "a"), ("ben", 1, "a"), ("ann", 2, "a")) == ["add “a”"] * 3
+
+
+def test_a_retry_that_brings_a_new_command_shows_only_that() -> None:
+    assert describe(("ann", 1, "ab"), ("ann", 1, "abc")) == ["2 commands", "add “c”"]
