@@ -32,8 +32,8 @@ from wraft.core._keeper import Keeper
 from wraft.core._types import COMMAND, Entry
 from wraft.core._wire.messages import AppendEntries, Header
 from wraft.keeper import Limits
-from wraft.keeper._copies import Transaction
 from wraft.keeper._group_commit import SECONDS_IN_DAY, open_database
+from wraft.keeper._stored_copy import Transaction
 from wraft.transport.common import Kind, new_key
 from wraft.transport.keeper._connection import KeeperConnection, KeeperInfo, Owner
 from wraft.transport.keeper._quiet import QUIET_SECONDS

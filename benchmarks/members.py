@@ -19,9 +19,10 @@ from benchmarks.shop import Shop, order
 from wraft.core import Config, NodeId
 from wraft.core._consensus.effects import PeersChanged
 from wraft.core._consensus.raft import Raft
-from wraft.core._driver.driver import Driver, NeededPeers
+from wraft.core._driver.driver import Driver
 from wraft.core._driver.durable_queue import DurableQueue
 from wraft.core._driver.health import StateHealth
+from wraft.core._driver.peers import NeededPeers
 from wraft.core._driver.proposals import Proposals
 from wraft.core._journal.records import bootstrap_record, first_record, restore
 from wraft.core._state_machine.state_machine import StateMachine
@@ -104,8 +105,9 @@ class Member:
         self._network = network
         self._wakes_at = float("inf")
         self.driver = Driver(
-            config,
-            Raft(config, restored, rng=rng, now=network.now),
+            Raft(
+                config, restored, rng=rng, now=network.now, release=machine.programs.releases.pinned
+            ),
             machine,
             proposals,
             DurableQueue({}, machine, health, config, client=f"{node_id}.queue", first=1),
@@ -115,8 +117,8 @@ class Member:
             send=self._send,
             clock=lambda: network.now,
             pumped=self._set_timer,
+            on_needed_peers=self._choose,
         )
-        self.driver.observe_needed_peers(self._choose)
 
     def work(self, action: Callable[[], object]) -> None:
         """Let this member do something, and count its time."""

@@ -49,7 +49,7 @@ Init == /\ node = [n \in Node |-> New]
         /\ crashed = FALSE
         /\ error = ""
 
-(* election.campaigns: a member without a vote may campaign where keepers vote, even recovering. *)
+(* election.may_start_election: a member without a vote may campaign where keepers vote, even recovering. *)
 Campaign(m, t) ==
   LET s == node[m]
   IN /\ t > s.term

@@ -23,6 +23,8 @@ PURE = frozenset(
 
 IMPURE = (
     "_node",
+    "host",
+    "_replica",
     "_admin",
     "_viewer",
     "unstable",
@@ -30,47 +32,62 @@ IMPURE = (
     "_journal.startup",
     "recovery",
     "_clients",
+    "_threads",
+    "_log_tail",
     "_callbacks",
     "memory",
-    "_releasing.folder",
-    "_releasing.migration",
-    "_releasing.release",
-    "_determinism.__init__",
-    "_determinism.constants",
-    "_determinism.muting",
-    "_determinism.set_order",
-    "_determinism.watch",
+    "_release.authoring.folder",
+    "_release.authoring.compatibility",
+    "_release.authoring.release",
+    "_release.authoring.steps",
+    "_state_checks",
+    "_protection.determinism.repetition",
+    "_protection.determinism.constants",
+    "_protection.determinism.muting",
+    "_protection.determinism.set_order",
+    "_protection.determinism.watch",
     "__init__",
 )
 """The modules that are not pure. No pure module imports them."""
 
-WITH_LOGGING = ("_driver.", "_observability.", "_state_machine.")
+WITH_LOGGING = (
+    "_driver.",
+    "_observability.",
+    "_protection.",
+    "_release.",
+    "_state_machine.",
+    "_values.",
+    "_commands.",
+)
 """Pure modules that may log: they call user code, and report its errors."""
 
-WITH_IMPORTS = tuple(
-    f"_state_machine.{name}"
-    for name in ("code", "problems", "release_rules", "releases", "sources")
+WITH_IMPORTS = (
+    "_commands.problems",
+    "_release.catalog",
+    "_release.fingerprint",
+    "_release.rules",
+    "_sources",
 )
 """Pure modules that may find and import code, which is the same in every run."""
 
 WITH_INTROSPECTION = (
     "_pace",
-    "_state_machine.copying",
-    "_state_machine.cycles",
-    "_state_machine.equality",
-    "_state_machine.global_data",
-    "_state_machine.isolation",
-    "_state_machine.parts",
-    "_state_machine.plain",
-    "_state_machine.reach",
-    "_state_machine.repair",
-    "_state_machine.sharing",
-    "_state_machine.unstorable",
+    "_values.copying",
+    "_values.cycles",
+    "_values.equality",
+    "_protection.global_data",
+    "_values.isolation",
+    "_values.structure",
+    "_values.exact_types",
+    "_protection.reachable",
+    "_values.repair",
+    "_protection.shared_globals",
+    "_values.unstorable",
     "_wire.decoding",
 )
 """Pure modules that may inspect a State's objects, and name the types of its values."""
 
-WITH_SECRETS = ("_state_machine.commands",)
+WITH_SECRETS = ("_commands.methods",)
 """Pure modules that generate ids for a proposer, before the command reaches the algorithm."""
 
 WITH_AWAIT = ("interfaces",)
@@ -110,7 +127,7 @@ def _may_import(module: str, name: str) -> bool:
         case ["ast" | "importlib" | "pathlib" | "sys", *_]:
             return module in WITH_IMPORTS
         case ["traceback", "clear_frames"]:
-            return module == "_state_machine.failures"
+            return module == "_commands.outcomes"
         case ["secrets", *_]:
             return module in WITH_SECRETS
         case ["logging", *_]:

@@ -17,7 +17,7 @@ from tests.chaos.members.member import Invitation, Member
 from tests.chaos.plan import MemberKind, Setting
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.site import member_hosts, serve_folder
-from wraft.core import PROCESS
+from wraft.core import STABLE
 from wraft.web._shell.page.settings import site_json
 
 LETTERS = "abcdefgh"
@@ -32,7 +32,7 @@ async def make_cluster(setting: Setting, site: Path, display: str | None) -> Asy
     # Six and more are mostly learners: they replace voters, and are replaced.
     voters = 5 if len(setting.members) == 5 else 3
     # Among windows a process acts as one. Otherwise it would vote alone, and could never fail.
-    priority = PROCESS if set(setting.members) == {MemberKind.HEADLESS} else 1
+    priority = STABLE if set(setting.members) == {MemberKind.HEADLESS} else 1
     async with AsyncExitStack() as stack:
         folder = Path(stack.enter_context(TemporaryDirectory(prefix="wraft-chaos-")))
         playwright = await stack.enter_async_context(async_playwright())

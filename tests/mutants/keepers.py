@@ -28,7 +28,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a new state version may drop stored fields",
         "test_a_renamed_field_is_an_error_at_any_depth",
-        "core/_state_machine/stored.py",
+        "core/_values/schema.py",
         "in found if one.is_unknown or one.is_required]",
         "in found if one.is_required]",
     ),
@@ -50,14 +50,14 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a snapshot is made from the State that the program holds",
         "test_a_change_outside_a_command_reaches_nobody",
-        "core/_state_machine/mirror.py",
+        "core/_protection/mirror.py",
         "return deepcopy(state) if isinstance(state, SnapshotState) else copy_of(state)",
         "return state",
     ),
     Mutant(
         "a snapshot keeps what each copy of the State has added to a shared list",
         "test_an_item_that_was_added_twice_reaches_no_snapshot",
-        "core/_state_machine/sharing.py",
+        "core/_protection/shared_globals.py",
         "raise SharedObject(self.error)",
         "pass",
     ),
@@ -93,8 +93,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a page saves an empty state before a repair",
         "test_windows_with_a_random_state_say_so_and_offer_their_own",
         "web/_shell/session/runner.py",
-        "keep_corrupt(node.contents)",
-        "keep_corrupt(node.contents._replace(state=page.make_state()))",
+        "keep_corrupt(node.host.contents)",
+        "keep_corrupt(node.host.contents._replace(state=page.make_state()))",
     ),
     Mutant(
         "a member whose replay differs takes a snapshot when it stops",
@@ -113,7 +113,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a replay is not compared once the program has other fields",
         "test_a_changed_rule_is_found_whatever_else_has_changed",
-        "core/_state_machine/digest.py",
+        "core/_values/digest.py",
         "return sorted(differing)",
         "return sorted(differing) if len(shared) == len(self.parts) else []",
     ),
@@ -194,7 +194,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "wraft snapshot returns before the snapshot is durable",
         "test_a_snapshot_waits_for_the_disk_and_sigterm_does_not",
         "core/status.py",
-        "        snapshot_index=driver.durable_snapshot_index,\n",
+        "        snapshot_index=driver.journal.durable_snapshot_index,\n",
         "",
     ),
     # Entries that cannot be applied
@@ -308,7 +308,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a deleted copy leaves its entries in the database",
         "test_a_copy_that_is_left_over_is_deleted_later",
-        "keeper/_copies.py",
+        "keeper/_stored_copy.py",
         "        copy.close()\n",
         "",
     ),
@@ -400,7 +400,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a refused write still deletes the entries that it would replace",
         "test_the_same_requests_get_the_same_replies",
-        "keeper/_copies.py",
+        "keeper/_stored_copy.py",
         'self._execute("ROLLBACK TO SAVEPOINT request")',
         "pass",
     ),

@@ -7,7 +7,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "the newest code applies the entries of earlier releases",
         "test_no_edit_changes_existing_data",
-        "core/_state_machine/programs.py",
+        "core/_state_machine/switching.py",
         "release is None or release == self.own.release",
         "release is None or release in self.releases.usable",
     ),
@@ -21,14 +21,14 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a member runs other code that has the number of the cluster's release",
         "test_other_code_is_not_mistaken_for_the_release",
-        "core/_state_machine/programs.py",
+        "core/_state_machine/switching.py",
         "release is None or release == self.own.release",
         "release is None or release.number == self.own.version",
     ),
     Mutant(
         "edited code applies the log",
         "test_edited_code_never_takes_over_the_data",
-        "core/_state_machine/programs.py",
+        "core/_state_machine/switching.py",
         "raise MissingRelease(self.releases.explain_missing(release), release.number)",
         "return self.own",
     ),
@@ -78,7 +78,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a version that does not fit under the new link is deleted",
         "test_a_version_that_was_set_aside_follows_to_the_new_link",
-        "web/_shell/model/copies.py",
+        "web/_shell/model/earlier_versions.py",
         "fits = False",
         "old.area.removeItem(version.item)",
     ),
@@ -320,7 +320,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a saved file names its link",
         "test_a_saved_file_opens_as_a_new_list_that_others_can_join",
-        "web/_shell/ui/copies.py",
+        "web/_shell/ui/version_dialogs.py",
         "document.download(text)",
         'document.download(text.replace("{", f\'{{"link": "{store.key}",\', 1))',
     ),
@@ -335,7 +335,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a window answers reads from its own replica",
         "test_a_read_fails_unless_a_leader_confirms_it",
         "web/_shell/session/room.py",
-        "submit_read = node.submit_read",
+        "submit_read = node.host.submit_read",
         "submit_read = lambda done, **_: done(node.state)",
     ),
     Mutant(
@@ -356,35 +356,35 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a version beyond the limit is given up",
         "test_no_number_of_switches_deletes_a_version",
-        "web/_shell/model/copies.py",
+        "web/_shell/model/earlier_versions.py",
         "        if self._waived == reason:",
         "        if self._waived == reason or len(_stored_versions(self.store)) >= MAX_VERSIONS:",
     ),
     Mutant(
         "a version counts as kept although the browser refused it",
         "test_a_version_that_does_not_fit_is_cleared_only_after_a_yes",
-        "web/_shell/model/copies.py",
+        "web/_shell/model/earlier_versions.py",
         "text)\n                return True",
         "text)\n            return True",
     ),
     Mutant(
         "a repair continues although the state was not kept",
         "test_a_repair_waits_until_the_state_is_kept_or_the_user_deletes_it",
-        "web/_shell/model/copies.py",
+        "web/_shell/model/earlier_versions.py",
         'raise StorageFull("this browser has no space for it")',
         "self._changed()",
     ),
     Mutant(
         "the state of a clone is not kept",
         "test_a_clone_keeps_its_state_aside_and_joins_again_with_its_pending_changes",
-        "web/_shell/model/copies.py",
-        ' and self.keep(lambda: node.salvage()[0], "cloned")',
+        "web/_shell/model/earlier_versions.py",
+        ' and self.keep(lambda: node.host.salvage()[0], "cloned")',
         "",
     ),
     Mutant(
         "a restored version of a devices-only list is uploaded",
         "test_new_links_and_restored_versions_keep_their_kind",
-        "web/_shell/model/copies.py",
+        "web/_shell/model/earlier_versions.py",
         "new_key(self.store.durability, self.store.kind)",
         "new_key(self.store.durability, type(self.store.kind).KEPT)",
     ),
@@ -447,7 +447,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "the mark of a replaced link leaves the snapshot",
         "test_a_mark_replaces_the_copy_and_nobody_starts_another_one",
-        "keeper/_copies.py",
+        "keeper/_stored_copy.py",
         'self._execute("DELETE FROM keeper_chunks WHERE number = ?", (self.number,))\n'
         "        self._set_allowance(0)",
         "self._set_allowance(0)",

@@ -17,7 +17,7 @@ BUGS = {
     "a copy is complete": (
         "web/_shell/session/presenter.py",
         "self.room.salvage",
-        "lambda: type(own := self.node.contents)(self.page.make_state(), own.timeline)",
+        "lambda: type(own := self.node.host.contents)(self.page.make_state(), own.timeline)",
     ),
 }
 """For each promise, a bug that breaks it: the file, the right code and the wrong code."""

@@ -17,7 +17,8 @@ from typing import Any, ClassVar
 
 from tests.product.oracle import BrokenPromise
 from tools.harness.repository import ROOT
-from wraft.core._state_machine.releases import RELEASES, releases_in
+from wraft.core._release.catalog import releases_in
+from wraft.core._sources import RELEASES
 from wraft.core.unstable import Mode
 from wraft.web._tools.builder.history import RECORD, record_of, restore
 from wraft.web._tools.builder.inspection import release_app

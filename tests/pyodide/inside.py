@@ -24,7 +24,7 @@ ARGUMENTS = (
 )
 
 UNITS = "tests/unit/core"
-STATES = "tests/unit/core/state_machine/test_commands.py"
+STATES = "tests/unit/core/commands/test_methods.py"
 KIT = "tests/unit/testing"
 SCENARIOS = "tests/scenarios"
 SEEDS = "tests/simulation/test_seeds.py::test_no_history_breaks_an_invariant[0]"

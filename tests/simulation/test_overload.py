@@ -5,7 +5,7 @@ from unittest.mock import patch
 import pytest
 
 from wraft.core._driver import apply, throttle
-from wraft.core._driver.driver import Driver
+from wraft.core._wire.messages import Answer
 from wraft.testing import PROFILES, simulate
 
 
@@ -15,8 +15,8 @@ def test_members_that_are_always_overloaded_stay_correct() -> None:
     with (
         patch.multiple(apply, SLOW_ENTRY_SECONDS=-1, ORDINARY_SECONDS=-1e-9),
         patch.multiple(throttle, SLOW_ENTRY_SECONDS=-1, _SAMPLE_SECONDS=0, _fitting=lambda *_: 1),
-        patch.object(Driver, "_on_rejected", autospec=True, side_effect=Driver._on_rejected) as spy,
+        patch.object(throttle, "Answer", wraps=Answer) as rejections,
     ):
         for seed, profile in enumerate(PROFILES.values()):
             simulate(seed, profile=profile)
-    assert spy.called
+    assert rejections.called

@@ -8,7 +8,7 @@ from msgspec import Struct, ValidationError, defstruct, field
 from pydantic import BaseModel
 
 from wraft.core import Context, command
-from wraft.core._state_machine.introspection import serializer_of
+from wraft.core._values.serializer import serializer_of
 from wraft.core.errors import InvalidState
 from wraft.testing import Replica, check_state
 

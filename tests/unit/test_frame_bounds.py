@@ -57,7 +57,7 @@ OTHER_DECODERS = {
     "wraft.transport.common.unstable.framing": "inside TLS, DTLS or AES-GCM with a member",
     "wraft.transport.webrtc._mqtt.room": "inside AES-GCM",
     "wraft.transport.tcp._addresses": "a local file",
-    "wraft.keeper._copies": "the keeper's database",
+    "wraft.keeper._stored_copy": "the keeper's database",
 }
 
 

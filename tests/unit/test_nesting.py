@@ -14,7 +14,7 @@ from tests.keyvalue import KeyValue
 from wraft.core import Context, RaftError
 from wraft.core._state_machine.sessions import decode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
-from wraft.core._state_machine.stored import SchemaMismatch
+from wraft.core._values.schema import SchemaMismatch
 from wraft.core._wire import decoding as msgpack_decoding
 from wraft.core._wire.codec import EMPTY_HEADER, decode_any_message
 from wraft.core.errors import UnsupportedVersion

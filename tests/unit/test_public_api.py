@@ -18,8 +18,10 @@ MODULES = {
     for path in source.rglob("*.py")
 }
 PRIVATE = r"wraft[\w.]*\.(?:_[a-z]|unstable)[\w.]*"
-# They check, show and preload what is inside.
-INSIDERS = r"packages/raft-testing/src|apps/visualization/src|.*/preloaded\.py"
+# They check, show and preload what is inside. A keeper and its transport speak Raft's own protocol.
+INSIDERS = (
+    r"packages/(raft-testing|keeper|transport-keeper)/src|apps/visualization/src|.*/preloaded\.py"
+)
 NOT_MODULES = r"wraft\.(bin|commands|conf|lock|md|states|test|used|zip|core\.missing)\b"
 INVENTS_PATHS = "tests/unit/tools/"
 
@@ -83,8 +85,17 @@ def test_no_package_imports_the_private_modules_of_another() -> None:
     for file, text in files("packages/*.py"):
         for name in imports(text):
             package = re.match(r"wraft(\.storage|\.transport)?\.\w+", name)
-            if package and re.search(r"\._[a-z]", name) and not re.match(INSIDERS, file):
+            is_insider = re.match(INSIDERS, file) and ("keeper/src" not in file or ".core." in name)
+            if package and re.search(r"\._[a-z]", name) and not is_insider:
                 assert f"/{package[0].replace('.', '/')}/" in file, f"{file} imports {name}"
+
+
+def test_storages_and_transports_use_only_the_public_api_of_the_core() -> None:
+    plug_ins = files("packages/storage-*.py", "packages/transport-*.py", ":!*/transport-keeper/*")
+    used = [(file, name) for file, text in plug_ins for name in imports(text)]
+    from_core = [(file, name) for file, name in used if name.startswith("wraft.core")]
+    assert from_core
+    assert [(file, name) for file, name in from_core if re.match(PRIVATE, name)] == []
 
 
 @pytest.mark.slow

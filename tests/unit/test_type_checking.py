@@ -75,7 +75,7 @@ async def with_commands(room: Room[Tickets], raft_cluster: MakeCluster) -> None:
     await node.propose("nonsense")  # type: ignore[arg-type]
     await node.propose(foreign)  # type: ignore[arg-type]
     await node.propose(Tickets.buy)  # type: ignore[arg-type]
-    node.enqueue(foreign)  # type: ignore[arg-type]
+    node.host.enqueue(foreign)  # type: ignore[arg-type]
     node.blocking().propose(foreign)  # type: ignore[arg-type]
     Replica(Tickets()).propose(foreign)  # type: ignore[arg-type]
     await room.propose(foreign)  # type: ignore[arg-type]

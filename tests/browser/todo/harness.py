@@ -22,8 +22,8 @@ from pyodide.ffi import create_proxy, to_js
 from todo.page import app
 from todo.state import TodoState
 from wraft.core import Context, OutcomeUnknown, RaftError, Refused
-from wraft.core._state_machine.commands import commands_of
-from wraft.core._state_machine.introspection import apply_function
+from wraft.core._commands.dispatch import apply_function
+from wraft.core._commands.methods import commands_of
 from wraft.web._shell.page.urls import parse_fragment
 from wraft.web.app import Commands, Person
 

@@ -31,7 +31,7 @@ AMNESIA_BUGS = (
     ),
     Bug(
         "a recovering member campaigns",
-        "campaigns",
+        "may_start_election",
         "not amnesia.may_vote(raft) or ",
         "",
         FORGOTTEN,

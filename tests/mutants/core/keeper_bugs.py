@@ -126,7 +126,7 @@ KEEPER_BUGS = (
     ),
     Bug(
         "a recovering voter campaigns while keepers vote, too",
-        "campaigns",
+        "may_start_election",
         " and raft.node_id not in configuration.all_voters",
         "",
         (),

@@ -203,7 +203,7 @@ def test_the_index_and_the_sizes_follow_any_commands(
         assert [entry.key for entry in state.entries(prefix)] == expected
         assert not state.queues.keys() & state.workers.keys()
     if is_restored:
-        store.machine.on_forced(10**15)
+        store.machine.on_forced_recovery(10**15)
     store.advance(6)
     store.propose(Coordination.delete_prefix(""))
     while state.queues:

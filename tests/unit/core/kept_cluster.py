@@ -123,16 +123,16 @@ class Devices(People):
             node_id=name,
             storage=self.storages.setdefault(name, MemoryStorage()),
             transport=self.network.transport(),
-            config=replace(self.config, is_page=True),
+            config=replace(self.config, switch_immediately=True, accept_amended_replay=True),
             bootstrap=is_first,
         ) as node:
             yield node
             await anyio.sleep(1)  # until it has stored its commit index
-            node.halt(Refused("killed"))
+            node.host.halt(Refused("killed"))
 
 
 async def enter(node: Node[Any], command: Any) -> Any:
     """Propose a command as a page does. Return its result or its error."""
     ended: list[Any] = []
-    node.enqueue(command, ended.append)
+    node.host.enqueue(command, ended.append)
     return (await eventually(lambda: ended))[0]

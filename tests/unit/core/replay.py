@@ -75,7 +75,7 @@ class Site(People):
             await write(ann)
             if crashes:
                 await asyncio.sleep(RECORDED)
-                ann.halt(Stopped("killed"))
+                ann.host.halt(Stopped("killed"))
         self.log = (await self.stored()).entries
 
     async def stored(self, name: str = "ann") -> Any:

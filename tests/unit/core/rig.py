@@ -14,6 +14,7 @@ from wraft.core._consensus.raft import Raft
 from wraft.core._driver.driver import Driver
 from wraft.core._driver.durable_queue import DurableQueue
 from wraft.core._driver.health import StateHealth
+from wraft.core._driver.peers import NeededPeers
 from wraft.core._driver.proposals import Proposals
 from wraft.core._state_machine.sessions import MAX_CLIENTS, SessionCommands, encode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
@@ -65,12 +66,13 @@ class Rig:
         self.payloads: list[bytes] = []
         self.unreachable: set[NodeId] = set()
         self.on_send: Callable[[], None] = lambda: None
+        self.needed_peers: list[NeededPeers] = []
         self.pumped = 0
         self.on_pumped: Callable[[], None] = lambda: None
         """How often the pump has run."""
         self.state = state or KeyValue()
         self.machine = StateMachine(
-            self.state, is_lazy=not self.config.is_page, max_clients=max_clients
+            self.state, is_lazy=not self.config.switch_immediately, max_clients=max_clients
         )
         self.health = StateHealth()
         self.proposals = Proposals(self.config, "me", first=1)
@@ -83,9 +85,14 @@ class Rig:
             configuration = replace(configuration, cluster=configuration.cluster or "c1")
             restored = Restored(node_id, 1, None, [configured(1, 1, configuration)], 2)
         restored.incarnation = incarnation or restored.incarnation
-        self.raft = Raft(self.config, restored, rng=Random(1), now=self.now)
-        self.driver = Driver(
+        self.raft = Raft(
             self.config,
+            restored,
+            rng=Random(1),
+            now=self.now,
+            release=self.machine.programs.releases.pinned,
+        )
+        self.driver = Driver(
             self.raft,
             self.machine,
             self.proposals,
@@ -96,6 +103,7 @@ class Rig:
             send=self.send,
             clock=lambda: self.now,
             pumped=self.count,
+            on_needed_peers=self.needed_peers.append,
         )
 
     # --- storage and transport -----------------------------------------------------------------
@@ -148,7 +156,7 @@ class Rig:
 
     def deliver(self, peer: NodeId, message: AnyMessage, header: Header | None = None) -> None:
         """Deliver a message, with this member's own header if none is given."""
-        own = self.driver.peer_headers.encoded
+        own = self.driver.peers.headers.encoded
         encoded = own if header is None else encode_header(header)
         self.driver.deliver(peer, encode_message(message, encoded))
 

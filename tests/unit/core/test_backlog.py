@@ -11,7 +11,7 @@ from msgspec.msgpack import decode, encode
 from tests.unit.core.rig import Rig
 from tests.unit.core.support import entry
 from wraft.core import Context, Refused, Role, command
-from wraft.core._state_machine.rollback import RedoLog, SpareCopy
+from wraft.core._protection.rollback import RedoLog, SpareCopy
 from wraft.core._state_machine.sessions import SessionCommands, encode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.messages import AppendEntries, Forward, ForwardedProposal

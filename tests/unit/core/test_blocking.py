@@ -18,7 +18,7 @@ from tests.unit.core.cluster import A, Member, member
 from tests.waiting import eventually
 from wraft.core import BlockingNode, Context, Node
 from wraft.core import _clients as clients
-from wraft.core._clients import NodeThread
+from wraft.core._threads import NodeThread
 from wraft.core.errors import (
     CommandFailed,
     NoLeader,
@@ -138,7 +138,7 @@ def test_the_end_of_the_event_loop_ends_every_call(loop: asyncio.AbstractEventLo
         await node.__aenter__()  # It is never stopped.
         thread = Thread(target=propose, args=(node.blocking(),))
         thread.start()
-        await eventually(lambda: len(node._started()._proposals) == 1)
+        await eventually(lambda: len(node._started().requests.proposals) == 1)
         return node.blocking(), thread
 
     blocking, thread = loop.run_until_complete(main())
@@ -198,8 +198,8 @@ async def test_a_forked_process_cannot_call_the_node(
 @pytest.mark.parametrize(
     "call",
     [
-        lambda node: node.submit(KeyValue.put("k", "v"), print),
-        lambda node: node.submit_read(print),
+        lambda node: node.host.submit(KeyValue.put("k", "v"), print),
+        lambda node: node.host.submit_read(print),
         lambda node: node.status(),
         lambda node: node.admin.step_down(),
         lambda node: asyncio.run(node.propose(KeyValue.put("k", "v"))),

@@ -67,11 +67,11 @@ async def test_the_successor_has_the_timers_and_applies_each_queued_command_once
         a, b = await old.start("a", bootstrap=True), await old.start("b", queue=queue)
         await a.propose("later")
         await eventually(lambda: b.state.notes)
-        b.enqueue("applied")
+        b.host.enqueue("applied")
         applied = dict(queue)
         await eventually(lambda: not queue)
         await a.admin.set_metadata({CLOSED: b""})
-        b.enqueue("waits")
+        b.host.enqueue("waits")
         queue.update(applied)  # as after a crash
         await eventually(lambda: b.status().closed)
         await prepare(a, storage)

@@ -30,9 +30,9 @@ from msgspec import Struct
 
 from tests.unit.core.state_machine.large import Large
 from wraft.core import Context, RaftError, Refused, command
-from wraft.core._determinism import StateChecks
+from wraft.core._protection.determinism.repetition import check_migrate
+from wraft.core._state_checks import StateChecks
 from wraft.core.errors import CommandFailed, InvalidState, NondeterminismError, StateFailed
-from wraft.core.unstable import check_migrate
 from wraft.testing import Replica, check_state
 
 NAMES = ["ann", "ben", "cem", "dan"]
@@ -434,7 +434,7 @@ class Careful(Struct, dict=True):
 
 def test_correct_code_passes() -> None:
     game = Replica(Careful())
-    game.machine.hooks.on_applied = lambda *_: LOG.append(time.ctime(time.time()))
+    game.machine.observers.on_applied = lambda *_: LOG.append(time.ctime(time.time()))
     for count in (4, 40):
         game.propose(Careful.play({*NAMES, *map(str, range(count))}))
     game.advance(5)
@@ -593,7 +593,7 @@ def test_a_state_with_its_own_snapshot_may_have_caches_and_locks_but_must_restor
     vars(locked)["lock"] = threading.Lock()
     for replica in large, Replica(locked):
         replica.propose(1)
-        replica.machine.on_forced(7)
+        replica.machine.on_forced_recovery(7)
         replica.propose(1)
         assert replica.state.total == 9
     broken = Large()

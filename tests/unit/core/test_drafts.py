@@ -156,7 +156,7 @@ async def test_a_command_that_cannot_be_replayed_after_a_crash_is_not_dropped(ed
     counter, storage = edit(), MemoryStorage()
     async with Node(counter(), storage=storage, draft=True) as node:
         await node.propose(counter.add(5))
-        node.halt(Stopped("crashed"))
+        node.host.halt(Stopped("crashed"))
     with pytest.raises(UnsupportedVersion, match="must be replayed no longer fits"):
         await add(edit({"amount": "step"}), storage, 1)
     assert await add(edit(), storage, 1) == 6
@@ -188,7 +188,7 @@ async def test_edited_code_never_replays_real_commands(edit: Edit) -> None:
     counter, storage = edit(), MemoryStorage()
     async with Node(counter(), storage=storage) as node:
         await node.propose(counter.add(1))
-        node.halt(Stopped("crashed"))
+        node.host.halt(Stopped("crashed"))
     with pytest.raises(WrongApp, match=r"with the earlier code .* and stop it cleanly"):
         await add(edit(HUNDREDFOLD), storage, 1)
     assert await add(edit(), storage, 1, draft=False) == 2
@@ -250,7 +250,7 @@ async def test_no_order_of_starts_changes_the_kind_of_a_cluster(edit: Edit, seed
         if name in running:
             node, stack = running.pop(name)
             if rng.random() < 0.5:
-                node.halt(Stopped("crashed"))
+                node.host.halt(Stopped("crashed"))
             await stack.aclose()
         stack = AsyncExitStack()
         node = members.node(name, counter, draft=as_draft)

@@ -34,7 +34,7 @@ def test_a_long_step_reports_its_progress(step: str, monkeypatch: pytest.MonkeyP
     machine = StateMachine(Stock([Item({"a"}) for _ in range(2000)]))
     arguments = [machine.snapshot()] if step == "restore" else []
     is_collecting: list[bool] = []
-    machine.hooks.on_progress = lambda: is_collecting.append(gc.isenabled())
+    machine.observers.on_progress = lambda: is_collecting.append(gc.isenabled())
     getattr(machine, step)(*arguments)
     assert is_collecting.count(False) >= 5
     assert gc.isenabled()
@@ -43,7 +43,7 @@ def test_a_long_step_reports_its_progress(step: str, monkeypatch: pytest.MonkeyP
 def test_a_busy_leader_announces_that_its_next_heartbeat_may_be_late() -> None:
     rig = Rig("abc").lead()
     rig.now += 2 * rig.config.heartbeat_interval
-    rig.machine.hooks.report_progress()
+    rig.machine.observers.report_progress()
     rig.wait(2 * rig.config.heartbeat_interval)
     first, *_, last = (one.idle for one in rig.to("b") if isinstance(one, AppendEntries))
     assert (first, last) == (True, False)

@@ -7,9 +7,9 @@ import pytest
 from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import A, B, C, items, member
 from tests.waiting import eventually
-from wraft.core import prepare_bootstrap
 from wraft.core._state_machine.timeline import Contents, Timeline
 from wraft.core.errors import OperationRefused, StorageFailed
+from wraft.core.host import prepare_bootstrap
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
 

@@ -38,7 +38,14 @@ async def test_a_closed_node_ends_its_pending_calls() -> None:
         calls = [asyncio.ensure_future(call(node)) for call, _ in CALLS]
         driver = node._started()
         await eventually(
-            lambda: (len(driver._proposals), len(driver._reads), len(driver.operations)) == (2,) * 3
+            lambda: (
+                (
+                    len(driver.requests.proposals),
+                    len(driver.requests.reads),
+                    len(driver.requests.operations),
+                )
+                == (2,) * 3
+            )
         )
     errors = await asyncio.gather(*calls, return_exceptions=True)
     assert [type(error) for error in errors] == [expected for _, expected in CALLS]

@@ -19,6 +19,7 @@ from wraft.core._state_machine.sessions import encode_timer_entry
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core.errors import MalformedMessage
 from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.unstable import ClientPort
 
 pytestmark = pytest.mark.anyio
 
@@ -88,15 +89,15 @@ async def test_queued_commands_have_their_sender_and_refusal_after_a_restart() -
     queue: dict[int, bytes] = {}
     network = MemoryNetwork()
     async with member(B, queue=queue) as alone:
-        alone.enqueue(Table.sit())
-        alone.enqueue(Table.play(99))
+        alone.host.enqueue(Table.sit())
+        alone.host.enqueue(Table.play(99))
     async with (
         member(A, transport=network.transport()),
         member(B, transport=network.transport(), queue=queue) as node,
     ):
-        await eventually(lambda: [item.error is not None for item in node.queued] == [True])
+        await eventually(lambda: [item.error is not None for item in node.host.queued] == [True])
         assert node.state.players == {B: Player()}
-        assert repr(node.queued[0].error) == "Refused('You cannot play this card now.')"
+        assert repr(node.host.queued[0].error) == "Refused('You cannot play this card now.')"
 
 
 class Senders(Struct):
@@ -118,12 +119,12 @@ async def test_queued_commands_keep_the_sender_that_they_were_given() -> None:
 
     async with start(B) as alone:
         for sender, is_owner in ("ann", False), ("ann", True), ("ben", False), ("", False):
-            alone.enqueue(Senders.sign(), sender=sender, is_owner=is_owner)
-        alone.enqueue(Senders.sign(fails=True))
+            alone.host.enqueue(Senders.sign(), sender=sender, is_owner=is_owner)
+        alone.host.enqueue(Senders.sign(fails=True))
         with pytest.raises(InvalidConfig, match="sender has 131 characters"):
-            alone.enqueue(Senders.sign(), sender="x" * 125, is_owner=True)
+            alone.host.enqueue(Senders.sign(), sender="x" * 125, is_owner=True)
     async with start(A) as node:
-        await eventually(lambda: [item.error is not None for item in node.queued] == [True])
+        await eventually(lambda: [item.error is not None for item in node.host.queued] == [True])
         assert node.state.seen == [("ann", False), ("ann", True), ("ben", False), (A, False)]
 
 
@@ -136,7 +137,7 @@ async def test_a_client_that_is_no_member_cannot_be_a_member_or_a_timer() -> Non
 
     async with member() as node:
         await node.read(lambda _: None)
-        port = node.serve_client("script", Mock())
+        port = ClientPort(node.host, "script", Mock())
         for sender in A, B, "client:other", "owner:":
             with pytest.raises(MalformedMessage, match="cannot name a sender"):
                 port.propose(*batch(sender))
@@ -158,7 +159,7 @@ async def test_nobody_can_propose_a_timer_only_command() -> None:
         proposals = Proposals(QUICK, "script", first=1, sender="")
         proposals.add(data, 0, 1, lambda _: None)
         proposed, client = proposals.take(0, 0), Mock()
-        node.serve_client("script", client).propose(proposed.request, proposed.data)
+        ClientPort(node.host, "script", client).propose(proposed.request, proposed.data)
         await eventually(lambda: client.mock_calls)
         assert "Refused: Only a timer can run score." in str(client.mock_calls)
         assert node.state.players[A].points == 0

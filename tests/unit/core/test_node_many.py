@@ -10,7 +10,8 @@ from tests.unit.core.driver.proposals_rig import DONE, FIRST, RETRY, TIMEOUT, Cl
 from tests.unit.core.summing import summing
 from tests.unit.core.support import lowered
 from wraft.core import CommandFailed, NoLeader, OutcomeUnknown, Overloaded, RaftError, TooLarge
-from wraft.core._state_machine.sessions import Outcome, decode_session_commands
+from wraft.core._commands.outcomes import Outcome
+from wraft.core._state_machine.sessions import decode_session_commands
 from wraft.core._wire.messages import APPLIED, EXPIRED, Answer
 
 

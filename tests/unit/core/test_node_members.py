@@ -119,7 +119,7 @@ async def test_the_next_leader_and_the_reason_of_a_halt_are_checked() -> None:
         with pytest.raises(InvalidConfig, match="to is 5, but must be a string"):
             await node.admin.transfer_leadership(5)  # type: ignore[arg-type]
         with pytest.raises(InvalidConfig, match="error is 'over', but must be a RaftError"):
-            node.halt("over")  # type: ignore[arg-type]
+            node.host.halt("over")  # type: ignore[arg-type]
         assert node.status().error is None
 
 
@@ -151,7 +151,7 @@ async def test_commands_during_a_transfer_are_applied_after_it() -> None:
         async with anyio.create_task_group() as tasks:
             tasks.start_soon(leader.admin.transfer_leadership)
             for _ in range(20):
-                leader.submit(KeyValue.put("k", "v"), answers.append, timeout=60.0)
+                leader.host.submit(KeyValue.put("k", "v"), answers.append, timeout=60.0)
                 await anyio.lowlevel.checkpoint()
         await eventually(lambda: len(answers) == 20)
         assert set(answers) <= {None, "v"}
@@ -245,8 +245,8 @@ async def test_a_halted_member_disconnects_and_shows_its_state() -> None:
         await members[0].propose(KeyValue.put("k", "v"))
         await eventually(lambda: all(items(one) == {"k": "v"} for one in members))
         halted = leader_of(members)
-        halted.halt(StorageFailed("its storage was cleared"))
-        halted.halt(StorageFailed("another problem"))
+        halted.host.halt(StorageFailed("its storage was cleared"))
+        halted.host.halt(StorageFailed("another problem"))
         assert halted.status().error == "its storage was cleared"
         assert halted.status().stopped_by(StorageFailed)
         with pytest.raises(Stopped):

@@ -84,6 +84,6 @@ async def test_a_wrong_call_sends_nothing() -> None:
             node.send_message(b"x", "")
         with pytest.raises(InvalidConfig, match="another member"):
             node.send_message(b"x", A)
-        node.halt(Stopped("over"))
+        node.host.halt(Stopped("over"))
         with pytest.raises(Stopped, match="cannot send messages: over"):
             node.send_message(b"x", B)

@@ -48,7 +48,7 @@ async def inside_a_callback(node: Node[Careless], _: Careless) -> None:
     def clear(state: Any) -> None:
         state.items.clear()
 
-    node.submit_read(clear)
+    node.host.submit_read(clear)
     await node.admin.confirm_leader()
 
 
@@ -57,8 +57,8 @@ async def through_a_result(node: Node[Careless], _: Careless) -> None:
 
 
 async def through_an_export(node: Node[Careless], _: Careless) -> None:
-    node.contents.state.items.clear()
-    node.salvage()[0].state.items.clear()
+    node.host.contents.state.items.clear()
+    node.host.salvage()[0].state.items.clear()
 
 
 async def through_an_observer(node: Node[Careless], _: Careless) -> None:
@@ -84,7 +84,7 @@ async def test_a_change_outside_a_command_reaches_nobody(route: Route) -> None:
         await site.keep(ann, 1)
         await ann.propose_many([Careless.add("milk"), Careless.add("eggs")])
         await route(ann, state)
-        assert ann.contents.state.items == right
+        assert ann.host.contents.state.items == right
         assert len(json.loads(ann.admin.export_json())["items"]) == 2
         ann.admin.take_snapshot()
         await asyncio.sleep(RECORDED)
@@ -133,7 +133,7 @@ async def test_later_commands_do_not_change_what_was_read(query: Callable[[Any],
 
 async def test_a_queued_command_keeps_its_arguments() -> None:
     async with alone(Careless()) as node:
-        item = node.enqueue(Careless.add("milk", tags := ["fresh"]))
+        item = node.host.enqueue(Careless.add("milk", tags := ["fresh"]))
         tags.clear()
         assert item.command.tags == ["fresh"]
 
@@ -142,7 +142,7 @@ async def test_a_queued_command_keeps_its_arguments() -> None:
 async def test_a_state_gets_its_own_copy_of_a_global(source: str) -> None:
     async with alone(Careless()) as node:
         await node.propose_many([Careless.share(source), Careless.tag("sea"), Careless.add("")])
-        assert node.state.items == node.contents.state.items == [Item(source, ["salt", "sea"])]
+        assert node.state.items == node.host.contents.state.items == [Item(source, ["salt", "sea"])]
         assert DEFAULTS == Careless.STAPLES["kitchen"] == ["salt"]
 
 
@@ -171,7 +171,7 @@ async def test_sets_nans_and_refusals_without_rollback_raise_no_alarm() -> None:
         for words in set(map(str, range(100))), {"no"}:
             with suppress(Refused):
                 await node.propose(Notes.note(words))
-        node.contents.state.notes[0].words.clear()
+        node.host.contents.state.notes[0].words.clear()
         assert [len(note.words) for note in node.state.notes] == [100, 1]
         assert node.status().state.undone_change is None
 
@@ -230,7 +230,7 @@ async def test_a_wrong_value_is_reported_until_a_command_removes_it(kind: str) -
     async with site.run(Careless()) as ann, site.run(Careless(), "ben") as ben:
         await ann.propose_many([Careless.add("milk"), Careless.slip(kind), Careless.add("")])
         assert "cannot be stored" in await eventually(lambda: ben.status().state.unstorable)
-        assert texts(ben.contents.state)[0] == (await ben.read(texts))[0] == "milk"
+        assert texts(ben.host.contents.state)[0] == (await ben.read(texts))[0] == "milk"
         assert b"milk" in ben.admin.export_json()
         assert (await ann.admin.fetch_state("ben", Careless()))[0] == 0
         with pytest.raises(StateFailed, match="replace it with a command"):

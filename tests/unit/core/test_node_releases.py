@@ -15,11 +15,12 @@ from msgspec.structs import replace
 from tests.unit.core.kept_cluster import CONFIG, Devices, enter
 from tests.unit.core.releases import Builds, Code, builds_in, data_of
 from tests.waiting import eventually
-from wraft.core import Node, Refused, Viewer, prepare_bootstrap
-from wraft.core._state_machine.releases import releases_of
+from wraft.core import Node, Refused, Viewer
+from wraft.core._release.catalog import releases_of
 from wraft.core._state_machine.timeline import Contents, Timeline
 from wraft.core._types import CLOSED
 from wraft.core.errors import MissingRelease, WrongApp
+from wraft.core.host import prepare_bootstrap
 from wraft.core.memory import MemoryStorage
 from wraft.core.recovery import force_new_cluster
 

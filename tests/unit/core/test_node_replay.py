@@ -15,7 +15,7 @@ from msgspec import Struct, field
 from tests.unit.core.replay import RECORDED, Expense, Expenses, Site, write
 from tests.waiting import eventually
 from wraft.core import Context, Node, Refused, Stopped, command
-from wraft.core._state_machine.releases import releases_of
+from wraft.core._release.catalog import releases_of
 from wraft.core.errors import StateFailed
 from wraft.core.recovery import force_new_cluster
 
@@ -185,8 +185,8 @@ async def test_a_replay_is_checked_after_a_crash_under_constant_load() -> None:
         storage.append = slowly  # type: ignore[assignment]  # So some entry is always unapplied.
         for number in range(100):
             await asyncio.sleep(0.1)
-            ann.submit(Expenses.save("Tea", 26 if number == 50 else 2026), lambda _: None)
-        ann.halt(Stopped("killed"))
+            ann.host.submit(Expenses.save("Tea", 26 if number == 50 else 2026), lambda _: None)
+        ann.host.halt(Stopped("killed"))
         del storage.append
     log = (await site.stored()).entries
     (typo,) = (entry.index for entry in log if b"year\x1a" in entry.data)
@@ -300,7 +300,7 @@ async def test_a_member_that_was_absent_does_not_overrule_the_recorded_state(
 ) -> None:
     async with written_without_cem() as (nodes, start):
         for node in nodes.values():
-            node.halt(Stopped("killed"))
+            node.host.halt(Stopped("killed"))
         for name in nodes:
             await start(name, Validating)
         await asyncio.sleep(10 * RECORDED)

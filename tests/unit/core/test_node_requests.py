@@ -22,8 +22,8 @@ from tests.unit.core.summing import summing
 from tests.unit.core.support import lowered
 from tests.waiting import eventually
 from wraft.core import Config, Role
+from wraft.core._commands.outcomes import Outcome
 from wraft.core._driver.proposals import Proposals
-from wraft.core._state_machine.sessions import Outcome
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.messages import APPLIED, Answer
 from wraft.core.errors import (
@@ -35,6 +35,7 @@ from wraft.core.errors import (
     StorageFailed,
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.unstable import ClientPort
 
 
 def value(store: KeyValue) -> str | None:
@@ -95,12 +96,12 @@ async def test_submit_calls_back_with_the_result_or_the_error() -> None:
     answers: list[object] = []
     async with summing() as node:
         for command in (3, 10, 5):
-            node.submit(command, answers.append)
+            node.host.submit(command, answers.append)
         assert answers[0] == 3
         assert [type(answer) for answer in answers[1:]] == [CommandFailed, OutcomeUnknown]
     answers.clear()
     async with member() as waiting:
-        waiting.submit(KeyValue.put("k", "1"), answers.append)
+        waiting.host.submit(KeyValue.put("k", "1"), answers.append)
     assert [type(answer) for answer in answers] == [OutcomeUnknown]
 
 
@@ -143,10 +144,10 @@ async def test_what_a_query_raises_is_raised_by_read() -> None:
 async def test_submit_read_calls_back_with_the_state_or_the_error() -> None:
     answers: list[object] = []
     async with member(bootstrap=True) as node:
-        node.submit_read(answers.append)
+        node.host.submit_read(answers.append)
     assert answers == [node.state]
     async with member() as node:
-        node.submit_read(answers.append)
+        node.host.submit_read(answers.append)
     assert isinstance(answers[1], Stopped)
 
 
@@ -201,8 +202,8 @@ async def test_what_a_callback_raises_is_logged(caplog: pytest.LogCaptureFixture
         fail(answer)
 
     async with summing() as node:
-        node.submit(3, fail_on_result)
-        node.submit_read(fail)
+        node.host.submit(3, fail_on_result)
+        node.host.submit_read(fail)
         assert await node.propose(3) == 6
     assert "a callback of submit failed" in caplog.text
     assert "a callback of submit_read failed" in caplog.text
@@ -217,9 +218,9 @@ async def test_queued_commands_survive_a_restart_without_a_majority() -> None:
     async with three(storages):
         pass
     async with member(A, storage=storages[0], queue=queue) as node:
-        node.enqueue(KeyValue.put("k", "1"))
-        node.enqueue(KeyValue.put("k", "2"))
-        assert [item.command for item in node.queued] == [
+        node.host.enqueue(KeyValue.put("k", "1"))
+        node.host.enqueue(KeyValue.put("k", "2"))
+        assert [item.command for item in node.host.queued] == [
             KeyValue.put("k", "1"),
             KeyValue.put("k", "2"),
         ]
@@ -230,22 +231,22 @@ async def test_queued_commands_survive_a_restart_without_a_majority() -> None:
         member(A, storage=storages[0], network=network, queue=queue) as node,
         member(B, storage=storages[1], network=network) as other,
     ):
-        for item in node.queued:
+        for item in node.host.queued:
             item.done = results.append
         await eventually(lambda: items(other) == {"k": "2"})
         await eventually(lambda: results == [None, "1"])
-        assert (node.queued, queue) == ((), {})
+        assert (node.host.queued, queue) == ((), {})
 
 
 async def test_a_halted_member_queues_commands_for_its_next_start() -> None:
     queue: dict[int, bytes] = {}
     storage = MemoryStorage()
     async with member(A, storage=storage, queue=queue, bootstrap=True) as node:
-        node.halt(StorageFailed("the disk is full"))
-        node.enqueue(KeyValue.put("k", "1"))
+        node.host.halt(StorageFailed("the disk is full"))
+        node.host.enqueue(KeyValue.put("k", "1"))
         assert items(node) == {}
     with pytest.raises(Stopped):
-        node.enqueue(KeyValue.put("k", "2"))
+        node.host.enqueue(KeyValue.put("k", "2"))
     async with member(A, storage=storage, queue=queue) as node:
         await eventually(lambda: items(node) == {"k": "1"})
 
@@ -253,14 +254,14 @@ async def test_a_halted_member_queues_commands_for_its_next_start() -> None:
 async def test_a_refused_command_stays_queued_until_it_is_discarded() -> None:
     async with summing() as node:
         errors: list[object] = []
-        item = node.enqueue(10, errors.append)
+        item = node.host.enqueue(10, errors.append)
         assert errors == [item.error]
         assert isinstance(item.error, CommandFailed)
-        assert len(node.queued) == 1
-        node.discard(item)
-        assert not any(node.queued)
+        assert len(node.host.queued) == 1
+        node.host.discard(item)
+        assert not any(node.host.queued)
     with pytest.raises(Stopped):
-        node.enqueue(1)
+        node.host.enqueue(1)
 
 
 # --- A node serves a client that is not a member -------------------------------------------------
@@ -292,7 +293,7 @@ async def test_a_client_proposes_through_the_node_until_it_is_closed() -> None:
     proposals = Proposals(Config(), "client", first=1)
     encode = StateMachine(KeyValue()).codec.encode_command
     async with member(bootstrap=True) as node:
-        port = node.serve_client("client", client)
+        port = ClientPort(node.host, "client", client)
         assert port.proposed_at == 0
         for key in ("k", "l"):
             proposals.add(encode(KeyValue.put(key, "v")), 0, 1, lambda _: None)
@@ -309,7 +310,7 @@ async def test_salvage_includes_uncommitted_entries_and_leaves_the_state_alone()
     async with three(network=network) as members:
         leader = leader_of(members)
         isolate(network, leader, members)
-        logged, waiting = (leader.enqueue(KeyValue.put("k", text)) for text in "12")
+        logged, waiting = (leader.host.enqueue(KeyValue.put("k", text)) for text in "12")
         await eventually(lambda: logged.was_proposed)
-        contents, pending = leader.salvage()
+        contents, pending = leader.host.salvage()
         assert (contents.state, pending, items(leader)) == (KeyValue({"k": "1"}), (waiting,), {})

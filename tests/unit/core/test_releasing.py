@@ -10,13 +10,9 @@ from typing import Any
 import pytest
 
 from tests.unit.core.releases import builds_in
-from wraft.core.unstable import (
-    ReleaseError,
-    discarded_in,
-    release_state,
-    releases_in,
-    restore_releases,
-)
+from wraft.core._release.authoring.folder import discarded_in
+from wraft.core._release.catalog import releases_in
+from wraft.core.unstable import ReleaseError, release_state, restore_releases
 
 SHOP = """
 from datetime import datetime

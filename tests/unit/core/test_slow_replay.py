@@ -13,9 +13,9 @@ from msgspec import Struct
 from tests.unit.core.kept_cluster import People
 from tests.waiting import eventually
 from wraft.core import Config, Context, Node, Refused, command
-from wraft.core._state_machine.releases import releases_of
+from wraft.core._release.catalog import releases_of
 from wraft.core._state_machine.state_machine import StateMachine
-from wraft.core._state_machine.stored import StateDecoder
+from wraft.core._values.schema import StateDecoder
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.unstable import latest_entries
 from wraft.testing import Replica
@@ -132,7 +132,9 @@ async def test_the_demo_can_show_an_entry_that_has_caused_a_snapshot() -> None:
     async with member("ann", MemoryNetwork(), MemoryStorage()) as ann:
         await ann.propose(Work.work(fails=False, seconds=1))
         await eventually(lambda: ann.status().log.snapshot_index > 0)
-        assert ann.status().log.snapshot_index in [entry.index for entry in latest_entries(ann, 4)]
+        assert ann.status().log.snapshot_index in [
+            one.position for one in latest_entries(ann.host, 4)
+        ]
 
 
 async def test_slow_commands_add_up_across_restarts() -> None:

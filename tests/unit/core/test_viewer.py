@@ -26,7 +26,7 @@ class Dice(Struct):
         if again:
             context.call_at(context.now + 0.01, Dice.throw, again=False)
 
-    def on_forced(self, forced_at: int) -> None:
+    def on_forced_recovery(self, forced_at: int) -> None:
         self.forced_at = forced_at
 
 

@@ -43,7 +43,7 @@ async def test_an_evicted_visitor_returns_with_its_pending_changes(*, is_kept: b
             others = people.network.peers("bob")
             for peer in others:
                 people.network.disconnect("bob", peer)
-            bob.enqueue("offline")
+            bob.host.enqueue("offline")
         for peer in others:
             people.network.connect("bob", peer)
         for number in range(SMALL.max_members):

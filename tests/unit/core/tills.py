@@ -5,7 +5,7 @@ from typing import Any, ClassVar
 from msgspec import Struct
 
 from wraft.core import Context, command, query
-from wraft.core._state_machine.releases import releases_of
+from wraft.core._release.catalog import releases_of
 from wraft.core._types import Release
 
 

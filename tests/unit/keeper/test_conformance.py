@@ -14,9 +14,9 @@ from wraft.core._keeper import Keeper, KeeperRequest, KeeperState, MemoryKeeperS
 from wraft.core._types import COMMAND, NOOP, Entry
 from wraft.core._wire.messages import AppendEntries, FetchLog, Header, InstallSnapshot, RequestVote
 from wraft.keeper import DatabaseError, Limits
-from wraft.keeper import _copies as copies
-from wraft.keeper._copies import COPY_BYTES, ROW_BYTES, RejectionError, StoredCopy, Transaction
+from wraft.keeper import _stored_copy as copies
 from wraft.keeper._group_commit import open_database
+from wraft.keeper._stored_copy import COPY_BYTES, ROW_BYTES, RejectionError, StoredCopy, Transaction
 
 ROOMS = (b"a" * 32, b"b" * 32)
 HEADER = Header("cluster")

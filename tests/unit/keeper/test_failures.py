@@ -20,8 +20,8 @@ from tools.harness.postgresql import Postgresql
 from wraft.core._types import Entry
 from wraft.core._wire.messages import AppendReply, FetchLog, RequestVote, VoteReply
 from wraft.keeper import DatabaseError
-from wraft.keeper._copies import StoredCopy, Transaction
 from wraft.keeper._group_commit import open_database
+from wraft.keeper._stored_copy import StoredCopy, Transaction
 from wraft.transport.keeper._frames import Rejection
 
 pytestmark = pytest.mark.real_clock

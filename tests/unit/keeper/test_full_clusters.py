@@ -10,7 +10,7 @@ from tests.waiting import eventually
 from tools.harness.keeper_client import KeeperClient
 from wraft.core._types import CONFIGURATION
 from wraft.core.memory import MemoryStorage
-from wraft.keeper._copies import COPY_BYTES, OWN_RESERVE, StoredCopy
+from wraft.keeper._stored_copy import COPY_BYTES, OWN_RESERVE, StoredCopy
 
 pytestmark = pytest.mark.real_clock
 
@@ -30,8 +30,8 @@ async def test_a_small_state_stays_below_the_limit_through_snapshots(tmp_path: P
 async def test_a_command_that_is_too_large_waits_without_a_flood(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("wraft.keeper._copies.SMALLEST_RESERVE", 0)
-    monkeypatch.setattr("wraft.keeper._copies._QUOTA_SECONDS", 0)
+    monkeypatch.setattr("wraft.keeper._stored_copy.SMALLEST_RESERVE", 0)
+    monkeypatch.setattr("wraft.keeper._stored_copy._QUOTA_SECONDS", 0)
     async with (
         keeper(tmp_path, "--keep-copy-bytes", "20000") as server,
         member(server.port, "a", MemoryStorage(), is_first=True) as (ann, transport),
@@ -70,7 +70,9 @@ async def test_a_stranger_cannot_use_up_the_reserve_of_another_cluster(tmp_path:
 async def test_a_cluster_above_its_limit_can_be_opened_and_made_smaller(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("wraft.keeper._copies.SMALLEST_RESERVE", 100_000)  # It uses 30% of that.
+    monkeypatch.setattr(
+        "wraft.keeper._stored_copy.SMALLEST_RESERVE", 100_000
+    )  # It uses 30% of that.
     async with (
         keeper(tmp_path) as server,
         member(server.port, "a", MemoryStorage(), is_first=True) as (ann, _),

@@ -15,9 +15,9 @@ from wraft.core._keeper import KeeperRequest
 from wraft.core._types import COMMAND, CONFIGURATION, MAX_NAME, NOOP, EntryKind
 from wraft.core._wire.codec import encode_header, encode_message
 from wraft.core._wire.messages import Header, InstallSnapshot
-from wraft.keeper._copies import COPY_BYTES
 from wraft.keeper._database import Database
 from wraft.keeper._group_commit import GroupCommit, Job, open_database
+from wraft.keeper._stored_copy import COPY_BYTES
 from wraft.transport.keeper._frames import SEAL_BYTES, Close, Copy, Delete, Ping, Raft
 
 pytestmark = pytest.mark.real_clock

@@ -11,7 +11,7 @@ from tests.keyvalue import KeyValue
 from wraft.core import InvalidConfig, Node, Storage, interfaces
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.node import Metrics
-from wraft.node._member.network import Network, TransportWithStats, parts_of
+from wraft.node._member.network import Network, parts_of
 from wraft.node.testing import PartitionedTransport, Partitions
 
 
@@ -23,7 +23,7 @@ def node_with(storage: Storage, state: Struct | None = None) -> Node[Any]:
 
 
 def capabilities(value: object) -> set[type]:
-    protocols = [*vars(interfaces).values(), TransportWithStats]
+    protocols = vars(interfaces).values()
     optional = [one for one in protocols if getattr(one, "_is_runtime_protocol", False)]
     return {one for one in optional if isinstance(value, one)}
 
@@ -34,6 +34,7 @@ def test_wrappers_have_the_capabilities_of_what_they_wrap() -> None:
     transport = Network(listen="127.0.0.1:0").make_transport("0123456789abcdef" * 2)
     wrapped = PartitionedTransport(transport, Partitions())
     assert capabilities(wrapped) == capabilities(transport) != set()
+    assert wrapped.stats() == {}
     assert parts_of(wrapped) == parts_of(transport)
 
 

@@ -5,7 +5,8 @@ from unittest.mock import Mock
 
 from tests.unit.core.careless import DEFAULTS, Careless, Item
 from wraft.core._state_machine.timeline import Timeline
-from wraft.core.unstable import Contents, Guess
+from wraft.core.host import Contents
+from wraft.core.unstable import Guess
 from wraft.web._view.optimistic import OptimisticState
 
 

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from tests.unit.core.support import Member, configured, entry
 from wraft.core import Config
 from wraft.core._consensus.configuration import Configuration
-from wraft.core._consensus.election import campaigns
+from wraft.core._consensus.election import may_start_election
 from wraft.core._consensus.extensions.releases import may_lead
 from wraft.core._consensus.log import Restored, Snapshot
 from wraft.core._consensus.raft import Raft
@@ -38,7 +38,7 @@ def test_voters_campaign_until_their_removal_is_committed(
     raft = Member(configuration=None).raft
     raft.append([configured(index, 1, each) for index, each in enumerate(configurations, 1)])
     raft.commit_index = commit
-    assert campaigns(raft) is expected
+    assert may_start_election(raft) is expected
 
 
 # --- messages -----------------------------------------------------------------------------------
@@ -49,9 +49,9 @@ def test_a_member_that_cannot_apply_the_log_campaigns_only_for_one_that_can() ->
     raft.code.can_apply = False
     raft.connected = frozenset("bx")
     raft.headers = {"b": Header(can_apply=False), "x": Header()}
-    assert not campaigns(raft)
+    assert not may_start_election(raft)
     raft.headers["b"] = Header()
-    assert campaigns(raft)
+    assert may_start_election(raft)
     assert may_lead(raft, "c"), "it has said nothing else"
 
 

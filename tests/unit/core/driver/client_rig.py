@@ -5,9 +5,9 @@ from collections.abc import Sequence
 from tests.keyvalue import KeyValue
 from tests.unit.core.rig import Rig
 from wraft.core import Config
+from wraft.core._commands.outcomes import Outcome
 from wraft.core._consensus.effects import Proposed
 from wraft.core._driver.proposals import Proposals
-from wraft.core._state_machine.sessions import Outcome
 from wraft.core._types import RequestId
 from wraft.core._wire.messages import Answer
 
@@ -27,11 +27,11 @@ class Client:
     def connect(self, rig: Rig) -> None:
         """Connect to a member."""
         self.rig = rig
-        rig.driver.clients.add(self.name, self)
+        rig.driver.requests.clients.add(self.name, self)
 
     def leave(self) -> None:
         """Disconnect, as the member sees it."""
-        self.rig.driver.clients.remove(self.name, self)
+        self.rig.driver.requests.clients.remove(self.name, self)
 
     def put(self, *keys: str) -> Proposed:
         """Propose to set these keys to "v", by default "k", and return the batch."""

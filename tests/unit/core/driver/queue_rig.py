@@ -5,11 +5,12 @@ from typing import Any
 from msgspec import Struct
 
 from tests.unit.core.rig import alone
-from wraft.core import Config, Context, QueuedCommand
+from wraft.core import Config, Context
 from wraft.core._consensus.effects import Proposed
 from wraft.core._driver.durable_queue import DurableQueue
 from wraft.core._driver.health import StateHealth
 from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core.host import QueuedCommand
 
 
 class Text(Struct, frozen=True):

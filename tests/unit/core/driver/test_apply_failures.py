@@ -6,9 +6,9 @@ from msgspec.structs import replace
 from tests.unit.core.outdated import UNREADABLE, outdated
 from tests.unit.core.rig import Rig, command
 from tests.unit.core.support import configured, entry
+from wraft.core._commands.outcomes import Outcome
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.log import Snapshot, prepare_snapshot
-from wraft.core._state_machine.sessions import Outcome
 from wraft.core._types import SKIPPED, Entry, Release
 from wraft.core._wire.codec import decode_header
 from wraft.core._wire.messages import (

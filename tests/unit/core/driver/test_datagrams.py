@@ -16,8 +16,12 @@ class Member:
         self._sent: list[tuple[NodeId, tuple[Datagram, ...]]] = []
         self.received: list[tuple[NodeId, bytes]] = []
         self.dropped = DroppedMessages()
-        self.router = DatagramRouter(rig.raft, self.dropped, self._transmit)
-        self.router.on_datagram = lambda sender, data: self.received.append((sender, data))
+        self.router = DatagramRouter(
+            rig.raft,
+            self.dropped,
+            self._transmit,
+            lambda sender, data: self.received.append((sender, data)),
+        )
 
     def _transmit(self, peer: NodeId, message: Datagrams) -> None:
         self._sent.append((peer, message.datagrams))

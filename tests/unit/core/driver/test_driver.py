@@ -6,9 +6,9 @@ from msgspec.structs import replace
 from tests.keyvalue import KeyValue
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, entry, lowered
+from wraft.core._commands.outcomes import Outcome
 from wraft.core._state_machine.sessions import (
     SESSION_OVERHEAD,
-    Outcome,
     SessionCommands,
     decode_session_commands,
     encode_session_commands,
@@ -91,7 +91,7 @@ def test_with_a_full_inbox_messages_are_dropped_and_proposals_refused() -> None:
 
     rig.on_send = flood
     rig.deliver("b", append(1, 1, 1))
-    assert rig.driver.dropped.count == 2
+    assert rig.driver.peers.dropped.count == 2
 
 
 # --- reads --------------------------------------------------------------------------------------
@@ -131,7 +131,7 @@ def test_an_unreadable_message_is_dropped() -> None:
     rig = Rig("abc").follow()
     pumped = rig.pumped
     rig.driver.deliver("b", b"\x02\x01\x90rubbish")
-    assert (rig.driver.dropped.count, rig.pumped) == (1, pumped)
+    assert (rig.driver.peers.dropped.count, rig.pumped) == (1, pumped)
 
 
 def test_a_peer_gets_the_result_of_its_proposal_also_if_it_was_applied_before() -> None:
@@ -154,7 +154,7 @@ def test_a_proposal_that_no_member_could_apply_is_dropped() -> None:
     good = ForwardedProposal(71, command("c", 71, "good"))
     rig.deliver("c", Forward((ForwardedProposal(70, b"rubbish"), good)))
     assert [item.data for item in rig.raft.log.slice(last + 1, last + 9)] == [good.data]
-    assert rig.driver.dropped.count == 1
+    assert rig.driver.peers.dropped.count == 1
 
 
 # --- incarnations -------------------------------------------------------------------------------

@@ -13,7 +13,7 @@ from tests.unit.core.state_machine.table import Table
 from wraft.core import Config, Context, MsgpackDecoder, Role, command
 from wraft.core._driver.health import StateHealth
 from wraft.core._driver.log_clock import LogClock
-from wraft.core._state_machine.sessions import encode_timer_entry, expired_timers_in
+from wraft.core._state_machine.sessions import decode_session_commands, encode_timer_entry
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.timeline import Timer
 from wraft.core._types import Entry
@@ -47,7 +47,7 @@ class Member:
         while self.clock.deadline <= end:
             self.now = max(self.now, self.clock.deadline)
             for proposal in self.clock.due(self.now):
-                expired.update(expired_timers_in(proposal.data))
+                expired.update(decode_session_commands(proposal.data).expired)
         self.now = end
         return expired
 

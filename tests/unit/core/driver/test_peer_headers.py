@@ -31,18 +31,18 @@ def test_messages_of_another_cluster_are_ignored_and_answered_with_a_greeting() 
     assert rig.raft.term == 1
     assert rig.raft.leader is None
     assert rig.to("b") == [Greeting(3, rig.raft.commit_index)]
-    assert rig.driver.dropped.count == 1
+    assert rig.driver.peers.dropped.count == 1
 
 
 def test_a_greeting_says_what_the_other_cluster_has() -> None:
     rig = clustered()
     rig.deliver("b", Greeting(5, 99), Header("c2"))
-    assert rig.driver.peer_headers.other_clusters == {"b": OtherCluster("c2", 5, 99)}
+    assert rig.driver.peers.headers.other_clusters == {"b": OtherCluster("c2", 5, 99)}
     assert rig.to("b") == [Greeting(3, 0)], "the peer may not know yet that this cluster exists"
     rig.deliver("b", Greeting(5, 99), Header("c2"))
     assert rig.to("b") == [], "two greetings must not follow each other forever"
     rig.driver.put(PeersChanged(frozenset("c")))
-    assert rig.driver.peer_headers.other_clusters == {}
+    assert rig.driver.peers.headers.other_clusters == {}
 
 
 def test_another_cluster_is_told_what_this_one_has_but_not_all_the_time() -> None:
@@ -110,7 +110,7 @@ def test_a_message_without_a_readable_header_is_dropped() -> None:
     rig = clustered()
     rig.driver.deliver("b", b"\x02\xff")
     rig.driver.deliver("b", encode_message(TimeoutNow(9), b"\x02\x01\x05"))
-    assert rig.driver.dropped.count == 2
+    assert rig.driver.peers.dropped.count == 2
 
 
 def test_a_new_member_that_has_left_another_cluster_is_new_again() -> None:
@@ -118,7 +118,7 @@ def test_a_new_member_that_has_left_another_cluster_is_new_again() -> None:
     rig = clustered()
     for header in (Header(), Header("c2"), Header()):
         rig.deliver("x", Greeting(0, 0), header)
-    assert rig.driver.peer_headers.other_clusters == {}
+    assert rig.driver.peers.headers.other_clusters == {}
     assert rig.raft.headers["x"] == Header()
 
 
@@ -131,7 +131,7 @@ def test_the_last_of_several_headers_before_a_step_counts() -> None:
         rig.deliver("b", append(1, 2, 1), blocked)
         rig.deliver("b", append(1, 2, 1), able)
 
-    rig.machine.hooks.on_applied = change_twice  # The pump runs, so it takes no step meanwhile.
+    rig.machine.observers.on_applied = change_twice  # The pump runs, so it takes no step meanwhile.
     rig.deliver("b", AppendEntries(1, 1, 1, 2, (entry(2, 1, command("c", 1, "k")),)), able)
     assert rig.state.items == {"k": "v"}
     assert rig.raft.headers["b"] == able
@@ -140,4 +140,4 @@ def test_the_last_of_several_headers_before_a_step_counts() -> None:
 def test_a_term_of_another_generation_than_the_header_says_is_dropped() -> None:
     rig = clustered()
     rig.deliver("b", append(2**60, 1, 1), Header("c1"))
-    assert (rig.raft.term, rig.driver.dropped.count) == (1, 1)
+    assert (rig.raft.term, rig.driver.peers.dropped.count) == (1, 1)

@@ -8,11 +8,11 @@ from tests.keyvalue import KeyValue
 from tests.unit.core.driver.client_rig import Client
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, entry, lowered
+from wraft.core._commands.outcomes import Outcome
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.effects import PeersChanged, Proposed
 from wraft.core._consensus.log import Snapshot, prepare_snapshot
 from wraft.core._driver.driver import _MAX_SHARED_BATCHES, _MAX_SHARED_BYTES
-from wraft.core._state_machine.sessions import Outcome
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.messages import (
     APPLIED,
@@ -208,7 +208,7 @@ def test_a_flood_of_batches_leaves_room_for_other_clients_and_for_peers() -> Non
         client.put("mine")
         rig.wait(0)
         rig.accept()
-    assert (client.results, rig.driver.dropped.count) == ([DONE], 0)
+    assert (client.results, rig.driver.peers.dropped.count) == ([DONE], 0)
 
 
 def test_a_large_batch_is_handled_during_the_call_that_its_token_is_charged_for() -> None:

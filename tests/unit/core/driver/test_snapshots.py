@@ -8,9 +8,10 @@ from tests.keyvalue import KeyValue
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import entry, lowered
 from wraft.core import Config
+from wraft.core._commands.outcomes import Outcome
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.log import Snapshot, prepare_snapshot
-from wraft.core._state_machine.sessions import Outcome, decode_session_commands
+from wraft.core._state_machine.sessions import decode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.messages import APPLIED, AppendEntries, AppendReply, Forward, InstallSnapshot
 from wraft.core.errors import OutcomeUnknown
@@ -25,7 +26,7 @@ def restored(data: bytes) -> object:
 
 def test_a_requested_snapshot_contains_all_commands_of_the_step() -> None:
     rig = Rig("abc").lead()
-    rig.machine.hooks.on_applied = lambda _command, _result: rig.driver.request_snapshot()
+    rig.machine.observers.on_applied = lambda _command, _result: rig.driver.request_snapshot()
     for number in range(3):
         rig.submit(str(number), "v")
     rig.driver.tick()
@@ -139,5 +140,5 @@ def test_a_snapshot_of_a_newer_version_is_reported(caplog: pytest.LogCaptureFixt
     for _ in range(3):
         rig.deliver("b", InstallSnapshot(1, 9, 1, len(payload), digest, 0, payload))
     assert rig.driver.error is None
-    assert "newer format: update this member" in rig.driver.dropped.incompatible["b"]
+    assert "newer format: update this member" in rig.driver.peers.dropped.incompatible["b"]
     assert caplog.text.count("dropped a message from b") == 1

@@ -10,11 +10,11 @@ from tests.keyvalue import KeyValue
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, leadership_of
 from wraft.core import OutcomeUnknown, Role
+from wraft.core._commands.outcomes import Outcome
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.effects import PeersChanged
-from wraft.core._driver.driver import NeededPeers
+from wraft.core._driver.peers import NeededPeers
 from wraft.core._driver.proposals import MAX_SMALL_BATCHES
-from wraft.core._state_machine.sessions import Outcome
 from wraft.core._types import COMMAND, Entry
 from wraft.core._wire.messages import (
     APPLIED,
@@ -35,8 +35,7 @@ from wraft.core.errors import Stopped, StorageFailed
 
 def test_a_transport_learns_which_peers_are_needed_when_that_changes() -> None:
     rig = Rig(configuration=Configuration.of("bcd", "aefghijk"))
-    needed: list[NeededPeers] = []
-    rig.driver.observe_needed_peers(needed.append)
+    needed = rig.needed_peers
     voters = frozenset("bcd")
     assert needed == [NeededPeers(voters, accept_others=True)]
     for leader, term in (("b", 1), ("b", 1), ("c", 2)):

@@ -11,11 +11,11 @@ from msgspec import Struct
 from tests.unit.core.rig import Rig
 from tests.unit.core.rig import command as batch_data
 from wraft.core import Context, Overloaded, command
+from wraft.core._commands.outcomes import Outcome
 from wraft.core._config import MAX_UNCOMMITTED_BYTES
 from wraft.core._consensus.effects import Proposed
 from wraft.core._driver.throttle import Throttle
 from wraft.core._state_machine.sessions import (
-    Outcome,
     SessionCommands,
     decode_session_commands,
     encode_session_commands,
@@ -100,7 +100,7 @@ def test_isolated_slow_commands_cause_no_rejection(leader: Leader) -> None:
     leader.finish()
     assert leader.state.done == [*range(2002)]
     assert leader.rig.raft.log.last_index < 100, "commands still share entries"
-    assert not leader.rig.driver.throttle.window
+    assert not leader.rig.driver.requests.throttle.window
 
 
 def test_no_entry_of_a_burst_exceeds_the_window(leader: Leader) -> None:

@@ -4,12 +4,12 @@ import logging
 
 import pytest
 
-from wraft.core._observability.notifications import Observers
+from wraft.core._observability.notifications import Callbacks
 from wraft.core.errors import InvalidConfig
 
 
 def test_a_callback_must_be_a_function() -> None:
-    observers: Observers[[]] = Observers()
+    observers: Callbacks[[]] = Callbacks()
     with pytest.raises(InvalidConfig, match="callback is None, but must be a function"):
         observers.add(None)  # type: ignore[arg-type]
 
@@ -20,7 +20,7 @@ def test_a_callback_can_be_added_twice_and_is_removed_once() -> None:
     def callback() -> None:
         calls.append(1)
 
-    observers: Observers[[]] = Observers()
+    observers: Callbacks[[]] = Callbacks()
     remove = observers.add(callback)
     observers.add(callback)
     remove()
@@ -39,7 +39,7 @@ def test_errors_are_logged_and_the_next_one_is_called(
     def fail(value: int) -> None:
         raise ValueError(f"no {value}")
 
-    observers: Observers[[int]] = Observers()
+    observers: Callbacks[[int]] = Callbacks()
     observers.add(fail)
     observers.add(calls.append)
     with caplog.at_level(logging.ERROR, "wraft.core"):
@@ -50,7 +50,7 @@ def test_errors_are_logged_and_the_next_one_is_called(
 
 def test_additions_and_removals_during_a_call_affect_the_next_one() -> None:
     calls: list[str] = []
-    observers: Observers[[]] = Observers()
+    observers: Callbacks[[]] = Callbacks()
 
     def first() -> None:
         calls.append("first")

@@ -19,7 +19,7 @@ KEPT = dict.fromkeys(("voters", "connected"), ("@0", "@1", "@2"))
         (
             {"voters": ("a",), "fault_tolerance": 0, "voter_priorities": {"a": 2, "b": 1, "c": 0}},
             Level.FRAGILE,
-            "Only processes vote, and 1 of 3 is here.",
+            "Only members that keep running vote, and 1 of 3 is here.",
         ),
         (
             {"connected": ("b",), "fault_tolerance": 0},

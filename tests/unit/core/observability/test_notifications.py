@@ -12,7 +12,7 @@ from wraft.core.status import Status
 
 def test_commands_are_reported_one_by_one_and_the_state_once() -> None:
     rig = alone()
-    observers = Notifications(rig.machine.hooks)
+    observers = Notifications(rig.machine.observers)
     commands: list[object] = []
     states: list[dict[str, str]] = []
     observers.observe_applied(lambda command, _result: commands.append(command))
@@ -27,13 +27,13 @@ def test_commands_are_reported_one_by_one_and_the_state_once() -> None:
 
 def test_the_status_is_reported_when_it_has_changed() -> None:
     rig = alone()
-    observers = Notifications(rig.machine.hooks)
+    observers = Notifications(rig.machine.observers)
     reported: list[Status] = []
     observers.observe_status(reported.append)
     observers.notify(rig.driver)
     rig.submit()
     observers.notify(rig.driver)
-    rig.driver.dropped.count += 1
+    rig.driver.peers.dropped.count += 1
     observers.notify(rig.driver)
     assert len(reported) == 1, "a new command and a dropped message change nothing important"
     rig.driver.halt(Stopped("over"))
@@ -43,7 +43,7 @@ def test_the_status_is_reported_when_it_has_changed() -> None:
 
 def test_events_are_reported_from_the_start_or_from_the_first_observer_on() -> None:
     rig = Rig("abc", incarnation=Incarnation(1, recovering=True))
-    observers = Notifications(rig.machine.hooks)
+    observers = Notifications(rig.machine.observers)
     first: list[Event] = []
     second: list[Event] = []
     remove = observers.observe_events(first.append)
@@ -60,7 +60,7 @@ def test_events_are_reported_from_the_start_or_from_the_first_observer_on() -> N
 
 def test_the_end_of_a_condition_is_an_event_as_well() -> None:
     rig = Rig("abc").lead()
-    observers = Notifications(rig.machine.hooks)
+    observers = Notifications(rig.machine.observers)
     events: list[Event] = []
     observers.start(rig.driver)
     observers.observe_events(events.append)

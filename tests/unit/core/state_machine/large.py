@@ -23,7 +23,7 @@ class Large:
         if add < 0:
             raise Refused("negative")
 
-    def on_forced(self, forced_at: int) -> None:
+    def on_forced_recovery(self, forced_at: int) -> None:
         self.total += forced_at
 
     def snapshot(self) -> bytes:

@@ -8,10 +8,10 @@ import pytest
 from msgspec import UNSET, DecodeError, Meta, Struct, UnsetType, defstruct
 
 from wraft.core import Context
-from wraft.core._state_machine.introspection import serializer_of
-from wraft.core._state_machine.releases import releases_of
+from wraft.core._release.catalog import releases_of
 from wraft.core._state_machine.state_machine import StateMachine
-from wraft.core._state_machine.stored import CommandDecoder, StateDecoder
+from wraft.core._values.schema import CommandDecoder, StateDecoder
+from wraft.core._values.serializer import serializer_of
 from wraft.core.errors import UnsupportedVersion
 
 

@@ -317,7 +317,7 @@ def test_a_refusal_works_while_the_state_cannot_be_saved_and_after_a_forcing() -
     large.state.broken = "snapshot"
     for _ in range(500):
         large.propose(1)
-    large.machine.on_forced(7)
+    large.machine.on_forced_recovery(7)
     refuse(large)
     assert large.state.total == 507
 

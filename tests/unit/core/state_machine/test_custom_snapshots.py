@@ -4,7 +4,7 @@ import pytest
 
 from wraft.core import Context
 from wraft.core._state_machine.state_machine import StateMachine
-from wraft.core._state_machine.values import ValueChanged
+from wraft.core._values.coercions import ValueChanged
 
 
 class Tally:

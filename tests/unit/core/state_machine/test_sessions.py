@@ -4,10 +4,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from wraft.core._commands.outcomes import Outcome
 from wraft.core._state_machine.sessions import (
     MAX_OUTCOMES,
     SESSION_OVERHEAD,
-    Outcome,
     SessionCommands,
     Sessions,
     decode_session_commands,

@@ -8,12 +8,11 @@ import pytest
 from msgspec import Struct
 
 from wraft.core import Context
+from wraft.core._commands.outcomes import MAX_ERROR_CHARACTERS, Outcome
 from wraft.core._driver.apply import known_outcomes
 from wraft.core._driver.health import StateHealth
-from wraft.core._state_machine.failures import MAX_ERROR_CHARACTERS
 from wraft.core._state_machine.sessions import (
     MAX_RESULT_BYTES,
-    Outcome,
     SessionCommands,
     encode_session_commands,
 )
@@ -104,7 +103,7 @@ def test_repeated_commands_have_the_first_results() -> None:
 
 def test_observers_see_each_successful_command_once() -> None:
     machine, calls = counter(), list[object]()
-    machine.hooks.on_applied = lambda command, result: calls.append((command, result))
+    machine.observers.on_applied = lambda command, result: calls.append((command, result))
     data = entry(machine, Add(5), Fail("no"), Add(1))
     machine.apply(data)
     machine.apply(data)
@@ -172,7 +171,7 @@ def test_observers_hear_only_of_complete_entries() -> None:
 
     machine = StateMachine(Exhausted())
     heard: list[tuple[int, int]] = []
-    machine.hooks.on_applied = lambda command, result: heard.append((command, result))
+    machine.observers.on_applied = lambda command, result: heard.append((command, result))
     with pytest.raises(StateFailed):
         machine.apply(entry(machine, 1, 2))
     machine.apply(entry(machine, 3, 4))

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from msgspec import Struct
 
 from wraft.core import MsgpackDecoder
-from wraft.core._state_machine.stored import CommandDecoder
+from wraft.core._values.schema import CommandDecoder
 from wraft.core._wire.decoding import MAX_NESTING, is_too_deep, may_be_deep, require_shallow
 from wraft.core._wire.messages import VoteReply
 

@@ -42,7 +42,7 @@ async def run_three_members(directory: Path) -> int:
         await eventually(lambda: a.node.status().configuration.settled)
         await a.node.propose(KeyValue.put("k", "v"))
         await until(lambda: c.node.state == KeyValue({"k": "v"}), "the value", 60)
-        c.node.halt(Stopped("without a snapshot, which would contain the command"))
+        c.node.host.halt(Stopped("without a snapshot, which would contain the command"))
         return c.node.status().applied_index
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from random import Random
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -94,12 +95,12 @@ async def test_a_member_that_cannot_apply_the_log_is_left(monkeypatch: pytest.Mo
 
 
 async def test_a_member_that_has_another_state_is_left(monkeypatch: pytest.MonkeyPatch) -> None:
-    def once_another(_state: object) -> str:
+    def once_another(_kind: type) -> Mock:
         monkeypatch.undo()
-        return "Stock"
+        return Mock(app="Stock")
 
     async with cluster() as members, members.client(timeout=3) as client:
-        monkeypatch.setattr(client_server, "app_name_of", once_another)
+        monkeypatch.setattr(client_server, "releases_of", once_another)
         (served,) = members.members[0].client_server.served
         served.close("the client has to connect again")
         await client.propose(Store.put("k", "v"))

@@ -19,9 +19,9 @@ from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.coordination import Cluster, Coordination, LockLost
 from wraft.core import InvalidConfig, NoLeader, OperationRefused, OutcomeUnknown, Stopped
+from wraft.core.host import MAX_METADATA_BYTES
 from wraft.core.memory import MemoryStorage
 from wraft.core.recovery import restore_backup
-from wraft.core.unstable import MAX_METADATA_BYTES
 from wraft.node import ALL_RIGHTS, Client, ClientRejected, Member, Rights, Tokens, testing
 from wraft.node._client.client import connector
 from wraft.node._client.command_connection import CommandConnection

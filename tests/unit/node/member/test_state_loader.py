@@ -40,7 +40,7 @@ def test_modules_in_the_working_directory_are_found(working_directory: Path) -> 
         (f"{KEY_VALUE}.items.more", "items.more cannot be imported: .* has no attribute"),
         ("wraft.core:__doc__", "is not a class or function"),
         (
-            "wraft.core._state_machine.commands:CommandMethod",
+            "wraft.core._commands.methods:CommandMethod",
             "cannot be called without arguments: TypeError",
         ),
         ("wraft.core:Config", "it has no @command"),

@@ -20,9 +20,9 @@ import pytest
 
 from wraft.coordination import Coordination
 from wraft.core import Config, Environment, Node, Role
+from wraft.core._commands.dispatch import types_of_apply
 from wraft.core._consensus.membership.other_clusters import own_header
 from wraft.core._consensus.raft import Raft
-from wraft.core._state_machine.introspection import types_of_apply
 from wraft.core._state_machine.sessions import SessionCommands
 from wraft.core._wire import messages as raft_messages
 from wraft.core._wire.codec import MESSAGE_VERSION

@@ -21,7 +21,7 @@ from tests.unit.core.releases import Code, builds_in
 from tests.unit.node.service.serving import serve, slow_down
 from tests.waiting import eventually
 from wraft.core import Context, Node, QueryFailed, command, query
-from wraft.core._state_machine import codec
+from wraft.core._commands import codec
 from wraft.core.memory import MemoryNetwork
 from wraft.node import Rights
 from wraft.node._member.requests import RunQuery

@@ -21,9 +21,9 @@ from tests.unit.node.service.serving import NOTHING
 from tests.unit.node.store import Store
 from tests.waiting import eventually
 from wraft.core import Context, Node, command
-from wraft.core._state_machine import stored
-from wraft.core._state_machine.introspection import types_of_apply
+from wraft.core._commands.dispatch import types_of_apply
 from wraft.core._state_machine.sessions import SessionCommands
+from wraft.core._values import schema as stored
 from wraft.core._wire.messages import FAILED
 from wraft.core.errors import StateFailed
 from wraft.node import ALL_RIGHTS, Client, PermissionDenied, Rights
@@ -298,7 +298,7 @@ async def test_a_token_cannot_ask_for_a_state_whose_json_must_be_made_in_python(
 async def test_only_a_reader_of_the_state_learns_why_it_failed(may_read: bool) -> None:
     async with member(Shop()) as node:
         attacker = Attacker(node, Rights(read=may_read), hello=m.Hello("x", "Shop"))
-        node.halt(StateFailed("invalid literal: 'hunter2'"))
+        node.host.halt(StateFailed("invalid literal: 'hunter2'"))
         assert ("hunter2" in await asyncio.wait_for(attacker.received.get(), 60)) == may_read
 
 

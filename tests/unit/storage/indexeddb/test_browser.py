@@ -10,8 +10,8 @@ import pytest
 from tests.fakes.indexeddb import FakeJsError
 from wraft.core import StorageError
 from wraft.core.errors import StorageFailed, StorageFull, UnsupportedVersion
-from wraft.core.unstable import call_each
 from wraft.storage.indexeddb import this_browser
+from wraft.storage.indexeddb._callbacks import call_each
 from wraft.storage.indexeddb.unstable import storage_error
 
 

@@ -5,7 +5,7 @@ from hypothesis import strategies as st
 from tests.chaos.history import as_command
 from tests.keyvalue import KeyValue
 from wraft.core import Context
-from wraft.core._state_machine.introspection import apply_function
+from wraft.core._commands.dispatch import apply_function
 from wraft.testing.linearizability import (
     CompareAndSet,
     Delete,

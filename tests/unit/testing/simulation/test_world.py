@@ -16,7 +16,7 @@ CRASHES = PROFILES["crashes"]
 
 
 def test_a_history_without_a_possible_leader_fails(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(election, "campaigns", lambda _: False)
+    monkeypatch.setattr(election, "may_start_election", lambda _: False)
     with pytest.raises(SimulationFailed, match="progress: not reached"):
         simulate(0, profile=CRASHES, steps=100)
 

@@ -11,8 +11,8 @@ from tests.unit.core.kept_cluster import Items
 from tests.unit.transport.keeper.keepers import Room, TappedKeeper, look_at
 from tests.waiting import eventually
 from wraft.core import OperationRefused, Viewer
-from wraft.keeper._copies import COPY_BYTES
 from wraft.keeper._sqlite import FILE_NAME
+from wraft.keeper._stored_copy import COPY_BYTES
 from wraft.transport.keeper import SourceStatus, follow, view_key_of
 from wraft.transport.keeper import _frames as frames
 from wraft.transport.keeper.native import NativePlatform

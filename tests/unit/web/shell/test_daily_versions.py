@@ -121,7 +121,10 @@ async def test_a_visit_to_a_strangers_list_evicts_no_version_of_mine(
     me = await devices.add(bootstrap=True)
     me.store.note_use()
     await count_for_days(me, skip, 2)
-    mine, size = me.session.copies.daily.items(), usage(me.area, me.store.item_key(DAILY_VERSIONS))
+    mine, size = (
+        me.session.earlier_versions.daily.items(),
+        usage(me.area, me.store.item_key(DAILY_VERSIONS)),
+    )
     monkeypatch.setattr(daily_versions, "MAX_DAILY_UNITS", size + 10)
     stranger = Browser()
     stranger.network = devices._later_networks[stranger.key]
@@ -146,7 +149,7 @@ async def test_a_large_version_of_one_list_evicts_none_of_a_smaller_list(
     shared.note_use()
     newest = f"{shared.item_key(DAILY_VERSIONS)}1900000000"
     me.area.setItem(newest, "x" * (daily_versions.MAX_DAILY_UNITS - len(newest)))
-    me.session.copies.daily.trim()
+    me.session.earlier_versions.daily.trim()
     assert totals(me) == before
 
 

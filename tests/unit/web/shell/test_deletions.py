@@ -32,7 +32,7 @@ async def pair(devices: Devices, monkeypatch: pytest.MonkeyPatch) -> tuple[Brows
 
 
 def versions(browser: Browser) -> list[int]:
-    daily = browser.session.copies.daily
+    daily = browser.session.earlier_versions.daily
     return [len(json.loads(daily.read(one))["state"]["items"]) for one in daily.items()]
 
 

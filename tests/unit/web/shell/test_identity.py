@@ -170,7 +170,7 @@ async def test_a_command_that_waits_for_a_name_is_pending_and_survives_a_reload(
 
     if closes_page:
         phone.runner.on_page_close()
-        assert phone.session.node.queued
+        assert phone.session.node.host.queued
     await devices.reload(phone)
     assert await phone.app.member.do.count() == 1
 

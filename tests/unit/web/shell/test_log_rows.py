@@ -3,7 +3,7 @@
 from msgspec import msgpack
 
 from wraft.core._state_machine.sessions import SessionCommands
-from wraft.core.unstable import COMMAND, Entry
+from wraft.core.unstable import DecodedEntry
 from wraft.web._shell.hosts.parent_page import log_rows
 
 
@@ -12,8 +12,7 @@ def describe(*batches: tuple[str, int, str]) -> list[str]:
     entries = []
     for index, (client, first, titles) in enumerate(batches, start=1):
         commands = tuple(msgpack.encode({"type": "add", "title": title}) for title in titles)
-        data = msgpack.encode(SessionCommands(client, first, first, commands))
-        entries.append(Entry(index=index, term=1, kind=COMMAND, data=data))
+        entries.append(DecodedEntry(index, 1, SessionCommands(client, first, first, commands)))
     return [row.text for row in log_rows(entries, commit_index=len(entries))]
 
 

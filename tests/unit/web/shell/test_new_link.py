@@ -16,8 +16,8 @@ from tests.unit.web.shell.new_link import make_link, meet
 from wraft.core import Admin, Stopped
 from wraft.core._types import CLOSED
 from wraft.core.errors import MissingRelease, StorageError, StorageInUse
+from wraft.core.host import MAX_METADATA_BYTES
 from wraft.core.memory import MemoryNetwork
-from wraft.core.unstable import MAX_METADATA_BYTES
 from wraft.storage import localstorage
 from wraft.transport.common import Durability, Kind, cluster_name, new_key
 from wraft.transport.common.unstable import durability_of
@@ -192,7 +192,7 @@ async def test_a_founder_that_crashes_after_a_step_continues_at_its_next_start(
         if not bob.app.member.status.closed or step != "set_metadata":
             await work
         work.cancel()
-        node.halt(Stopped("it has crashed"))
+        node.host.halt(Stopped("it has crashed"))
         devices.tasks[ann].cancel()
         await asyncio.Event().wait()
 
@@ -351,7 +351,7 @@ async def test_a_member_that_fills_the_metadata_cannot_spoil_the_new_link(
 
 async def test_a_visit_to_a_claimed_successor_takes_no_old_version_away(devices: Devices) -> None:
     (ann,) = await meet(devices, 1)
-    assert ann.session.copies.keep(lambda: ann.session.node.contents, "replaced")
+    assert ann.session.earlier_versions.keep(lambda: ann.session.node.host.contents, "replaced")
     eve = Browser()
     eve.network = devices._later_networks[eve.key]
     await devices.reload(eve, bootstrap=True)
@@ -362,7 +362,7 @@ async def test_a_visit_to_a_claimed_successor_takes_no_old_version_away(devices:
     await ann.until(lambda: ann.page.screen == "running" and ann.page.is_shown("old-version"))
     await devices.open(ann, devices.key)
     await has_total(ann, 7)
-    assert ann.session.copies.set_aside()
+    assert ann.session.earlier_versions.set_aside()
 
 
 async def test_a_guest_who_has_opened_the_new_link_is_not_told_to_ask_for_it(

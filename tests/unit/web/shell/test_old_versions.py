@@ -16,8 +16,8 @@ from wraft.core._consensus import snapshots
 from wraft.core._state_machine.state_machine import _decode_snapshot
 from wraft.core._types import Release
 from wraft.core.errors import StorageFull
-from wraft.core.unstable import Timeline, Timer
-from wraft.web._shell.model import copies
+from wraft.core.host import Timeline, Timer
+from wraft.web._shell.model import earlier_versions
 from wraft.web._shell.storage.cluster_store import has_data, last_bookmark
 from wraft.web._shell.storage.data_file import encode_file
 from wraft.web.app import PageOptions
@@ -26,7 +26,7 @@ from wraft.web.app import PageOptions
 async def test_no_number_of_switches_deletes_a_version(
     devices: Devices, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(copies, "MAX_VERSIONS", 2)
+    monkeypatch.setattr(earlier_versions, "MAX_VERSIONS", 2)
     victim = await with_total(devices, 7)
     for total in 1, 2:
         other = await switch(devices, victim, total)
@@ -202,7 +202,7 @@ async def test_the_version_of_an_outdated_page_becomes_a_daily_one_once_the_page
 ) -> None:
     browser = await devices.add(bootstrap=True)
     await browser.app.member.propose(Add(7))
-    browser.session.copies.keep(lambda: browser.session.node.contents, "outdated")
+    browser.session.earlier_versions.keep(lambda: browser.session.node.host.contents, "outdated")
     await browser.app.member.propose(Add(-3))
     assert offered(browser) == 7
     await devices.reload(browser)
@@ -230,12 +230,12 @@ async def test_no_snapshot_makes_a_saved_file_useless(
     await victim.until(lambda: victim.app.member.state.total > 7)
     await devices.close(leader)
     total = victim.app.member.state.total
-    file = encode_file(victim.store.app, victim.session.node.contents)
-    await devices.open(victim, await victim.session.copies.restore(file))
+    file = encode_file(victim.store.app, victim.session.node.host.contents)
+    await devices.open(victim, await victim.session.earlier_versions.restore(file))
     await victim.until(lambda: victim.page.screen == "running")
     await victim.app.member.propose(Add(1))
     assert victim.app.member.state.total == total + 1
-    timeline = victim.session.node.contents.timeline
+    timeline = victim.session.node.host.contents.timeline
     assert timeline.now < 2**32
     assert timeline.next_timer < 2**51
     assert not timeline.timers

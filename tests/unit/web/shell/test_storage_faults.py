@@ -297,7 +297,7 @@ async def test_a_version_that_an_earlier_page_has_stored_is_offered(
     ann.area.setItem(f"{ann.store.item_key(OLD_VERSIONS)}000001/{label}", file)
     await devices.reload(ann)
     assert offered(ann) == 99
-    assert [one.source for one in ann.session.copies.set_aside()] == [source]
+    assert [one.source for one in ann.session.earlier_versions.set_aside()] == [source]
 
 
 async def test_what_is_missing_is_added_once_even_if_two_people_add_it(devices: Devices) -> None:

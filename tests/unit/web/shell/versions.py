@@ -13,7 +13,7 @@ from wraft.core.memory import MemoryNetwork
 def totals(browser: Browser) -> list[int]:
     """Return the total in each version, newest first."""
     browser.session.poll()
-    daily = browser.session.copies.daily
+    daily = browser.session.earlier_versions.daily
     return [json.loads(daily.read(item))["state"]["total"] for item in daily.items()]
 
 

@@ -10,7 +10,7 @@ from visualization.simulation.network import Flight
 from visualization.simulation.world import MEMBERS, World
 from visualization.story.words import kind, name
 from wraft.core import NodeId, Role
-from wraft.core._consensus.election import campaigns
+from wraft.core._consensus.election import may_start_election
 from wraft.core._consensus.raft import Raft
 from wraft.core._types import COMMAND, CONFIGURATION, Entry
 from wraft.core._wire.messages import AppendEntries
@@ -99,7 +99,7 @@ def member_class(world: World, member: NodeId) -> str:
 
 def timer(raft: Raft | None, now: float) -> float:
     """Return how much of a member's election timeout is left, from 0 to 1."""
-    if raft is None or raft.role is Role.LEADER or not campaigns(raft):
+    if raft is None or raft.role is Role.LEADER or not may_start_election(raft):
         return 0.0
     left = (raft.election_deadline - now) / (2 * raft.config.election_timeout)
     return min(max(left, 0.0), 1.0)

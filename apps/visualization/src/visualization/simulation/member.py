@@ -1,4 +1,4 @@
-"""A member of a scripted cluster, which does nothing but carry out the output of its ``Raft``.
+"""A member of a scripted cluster, which does nothing but execute the output of its ``Raft``.
 
 ``driver.Driver`` does the same for real members, adding encoding, sessions and a ``State``. Here
 the caller decides when a write becomes durable. The scripts in tests/scenarios also use this class.

@@ -1,6 +1,6 @@
 """Five members that run `wraft.core`'s algorithm, and all that happens to them.
 
-Each member carries out what its `Raft` returns.
+Each member executes what its `Raft` returns.
 """
 
 from collections.abc import Callable, Mapping, Sequence

@@ -330,8 +330,8 @@ class Coordination(Struct):
 
     # --- restores and the quota -------------------------------------------------------------------
 
-    def on_forced(self, forced_at: int) -> None:
-        """Skip the revisions and fencing tokens that a restore may have lost. See `ForcedState`.
+    def on_forced_recovery(self, forced_at: int) -> None:
+        """Skip the revisions and fencing tokens that a restore may have lost.
 
         All claims end, because programs may hold claims that were lost, or may have released claims
         that still exist here. Their timers then find nothing to release.

@@ -4,9 +4,9 @@
 `wraft.core._keeper`, and its protocol is in `wraft.transport.keeper._frames`.
 """
 
-from wraft.keeper._copies import Limits
 from wraft.keeper._database import DatabaseError
 from wraft.keeper._server import KeeperServer, MemberConnection, MemberSocket, Statistics
+from wraft.keeper._stored_copy import Limits
 
 __all__ = [
     "DatabaseError",

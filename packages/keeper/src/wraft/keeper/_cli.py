@@ -7,10 +7,10 @@ from pathlib import Path
 
 import click
 
-from wraft.keeper._copies import COPY_BYTES, Limits, Transaction, choose_part
 from wraft.keeper._database import Database, DatabaseError
 from wraft.keeper._group_commit import open_database
 from wraft.keeper._sqlite import FILE_NAME
+from wraft.keeper._stored_copy import COPY_BYTES, Limits, Transaction, choose_part
 from wraft.transport.keeper.unstable import keeper_id_of
 
 

@@ -16,9 +16,9 @@ from itertools import chain, islice
 from pathlib import Path
 from typing import Any, Final, Generic, NamedTuple, TypeVar
 
-from wraft.keeper._copies import FULL, Limits, RejectionError, Transaction, choose_part
 from wraft.keeper._database import Database, DatabaseDamagedError, DatabaseError
 from wraft.keeper._sqlite import SqliteDatabase
+from wraft.keeper._stored_copy import FULL, Limits, RejectionError, Transaction, choose_part
 
 logger = logging.getLogger("wraft.keeper")
 

@@ -19,24 +19,18 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 from msgspec import DecodeError, Struct
 
 from wraft.core import NodeId
-from wraft.core.errors import MalformedMessage, UnsupportedVersion
-from wraft.core.unstable import (
-    NOOP,
-    AppendEntries,
-    FetchLog,
-    Header,
-    Keeper,
-    KeeperRequest,
-    Removal,
-    Term,
+from wraft.core._keeper import Keeper, KeeperRequest, is_removed
+from wraft.core._types import NOOP, Term
+from wraft.core._wire.codec import (
     decode_header,
     decode_keeper_message,
     encode_header,
     encode_message,
-    is_removed,
 )
-from wraft.keeper._copies import ROW_BYTES, Limits, RejectionError, StoredCopy, Transaction
+from wraft.core._wire.messages import AppendEntries, FetchLog, Header, Removal
+from wraft.core.errors import MalformedMessage, UnsupportedVersion
 from wraft.keeper._group_commit import SECONDS_IN_DAY, GroupCommit, Job
+from wraft.keeper._stored_copy import ROW_BYTES, Limits, RejectionError, StoredCopy, Transaction
 from wraft.keeper._viewers import ViewerConnection, Viewers
 from wraft.transport.keeper.unstable import encode_frame, frames
 

@@ -13,19 +13,13 @@ from functools import partial
 from typing import Final, TypeAlias, TypeVar
 
 from wraft.core import NodeId
-from wraft.core.unstable import (
-    MAX_FETCH_BYTES,
-    NO_HEADER,
-    FetchLog,
-    Index,
-    Keeper,
-    Term,
-    encode_header,
-    encode_message,
-    resolve,
-)
-from wraft.keeper._copies import Limits, RejectionError, StoredCopy
+from wraft.core._callbacks import resolve
+from wraft.core._keeper import MAX_FETCH_BYTES, Keeper
+from wraft.core._types import Index, Term
+from wraft.core._wire.codec import encode_header, encode_message
+from wraft.core._wire.messages import NO_HEADER, FetchLog
 from wraft.keeper._group_commit import GroupCommit, Job
+from wraft.keeper._stored_copy import Limits, RejectionError, StoredCopy
 from wraft.transport.keeper.unstable import encode_frame, frames
 
 T = TypeVar("T")

@@ -7,9 +7,9 @@ another WRaft package. The algorithm itself, free of I/O, is in ``wraft.core._co
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from wraft.core._config import PROCESS, Config
+from wraft.core._commands import NEW_ID, Call, Query, QueryOf, command, query
+from wraft.core._config import STABLE, Config
 from wraft.core._context import Context, StableRandom
-from wraft.core._state_machine.commands import NEW_ID, Call, Query, command, query
 from wraft.core._types import NodeId, Role, is_keeper, name_of
 from wraft.core.errors import (
     CommandFailed,
@@ -30,10 +30,8 @@ from wraft.core.interfaces import Journal, State, Storage, Transport
 
 if TYPE_CHECKING:
     from wraft.core._admin import Admin
-    from wraft.core._determinism import StateChecks
-    from wraft.core._driver.durable_queue import QueuedCommand
-    from wraft.core._journal.startup import prepare_bootstrap
     from wraft.core._node import BlockingNode, Environment, Node
+    from wraft.core._state_checks import StateChecks
     from wraft.core._viewer import Viewer
     from wraft.core._wire.decoding import MsgpackDecoder
     from wraft.core.status import Status
@@ -43,10 +41,8 @@ else:
         "_admin",
         "_node",
         "status",
-        "_driver.durable_queue",
-        "_journal.startup",
         "_viewer",
-        "_determinism",
+        "_state_checks",
     )
 
     def __getattr__(name: str) -> object:
@@ -63,7 +59,7 @@ else:
 
 __all__ = [
     "NEW_ID",
-    "PROCESS",
+    "STABLE",
     "Admin",
     "BlockingNode",
     "Call",
@@ -82,7 +78,7 @@ __all__ = [
     "Overloaded",
     "Query",
     "QueryFailed",
-    "QueuedCommand",
+    "QueryOf",
     "RaftError",
     "Refused",
     "Role",
@@ -100,6 +96,5 @@ __all__ = [
     "command",
     "is_keeper",
     "name_of",
-    "prepare_bootstrap",
     "query",
 ]

@@ -21,10 +21,9 @@ from wraft.core._consensus.effects import Bootstrap, OperationRequested
 from wraft.core._consensus.membership import bootstrap
 from wraft.core._driver.driver import Driver
 from wraft.core._driver.operations import OperationDone
-from wraft.core._driver.state_copies import encode_backup
+from wraft.core._driver.state_transfer import encode_backup
 from wraft.core._journal.startup import begin_with_snapshot
-from wraft.core._state_machine.state_machine import StateMachine
-from wraft.core._state_machine.timeline import Contents
+from wraft.core._state_machine import Contents, StateMachine
 from wraft.core._types import Index, NodeId
 from wraft.core._wire.messages import LogSurvey, MembersChange, StateChunk
 from wraft.core.errors import InvalidConfig, OperationRefused, RaftError, StateFailed, Stopped
@@ -248,7 +247,7 @@ class Admin:
     def step_down(self) -> bool:
         """If this member is the leader, ask another voter to start an election immediately.
 
-        This sends one message without waiting, for a page or process that is about to exit;
+        This sends one message without waiting, for a program that is about to exit;
         otherwise, just leave the ``async with`` block. In any role, it also persists the commit
         index (``Config.commit_save_delay``). Returns False if this member is not the leader, or no
         other voter is connected.
@@ -375,15 +374,15 @@ class Admin:
         number = randbits(47)
         driver.require_running()
         answered: asyncio.Future[StateChunk | None] = self._running_loop().create_future()
-        copies = driver.state_copies
+        transfers = driver.peers.transfers
         try:
-            copies.fetch(
+            transfers.fetch(
                 peer, number, newer_than=newer_than, timeout=seconds, done=answered.set_result
             )
             driver.tick()
             await asyncio.wait([answered])  # It never cancels the future.
         finally:
-            copies.forget(number)
+            transfers.forget(number)
         if (copy := answered.result()) is None:
             driver.require_running()
             raise OperationRefused(f"{peer} has not sent its state within {seconds:g} s: try again")
@@ -407,7 +406,7 @@ class Admin:
         try:
             answer = await answered
         finally:
-            self._started().operations.forget(name)
+            self._started().requests.operations.forget(name)
         if isinstance(answer, RaftError):
             raise answer
         return answer

@@ -1,8 +1,9 @@
 """Helpers for code that reports its outcome through a callback."""
 
 import asyncio
-from collections.abc import Callable, Iterable
 from typing import TypeVar
+
+import anyio
 
 T = TypeVar("T")
 
@@ -13,12 +14,15 @@ def resolve(future: asyncio.Future[T], result: T) -> None:
         future.set_result(result)
 
 
-def call_each(callbacks: Iterable[Callable[[T], object]], argument: T) -> None:
-    """Call each callback. Exceptions go to the event loop, so that they cannot stop the storage."""
-    for callback in callbacks:
-        try:
-            callback(argument)
-        except Exception as error:  # noqa: BLE001  the others must still be called
-            asyncio.get_running_loop().call_exception_handler(
-                {"message": "the done callback of a write failed", "exception": error}
-            )
+async def finish(task: asyncio.Future[None]) -> None:
+    """Wait for the task, deferring any anyio or asyncio cancellation until it is done."""
+    cancelled: asyncio.CancelledError | None = None
+    with anyio.CancelScope(shield=True):
+        while not task.done():
+            try:
+                await asyncio.wait([task])
+            except asyncio.CancelledError as error:
+                cancelled = error
+    task.result()
+    if cancelled is not None:
+        raise cancelled

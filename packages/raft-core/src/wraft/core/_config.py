@@ -4,12 +4,12 @@ from typing import Final
 
 from msgspec import Struct
 
-from wraft.core._checks import check_number, check_type
+from wraft.core._checks import check_flag, check_number, check_type
 from wraft.core._types import MAX_ITEMS
 from wraft.core.errors import InvalidConfig
 
-PROCESS: Final = 2
-"""The ``voter_priority`` of a process."""
+STABLE: Final = 2
+"""The lowest ``voter_priority`` of a member that is expected to keep running."""
 
 TRAILING_BYTES: Final = 128 * 1024
 """The maximum total size of the ``trailing_entries``."""
@@ -45,7 +45,7 @@ _MAY_BE_ZERO: Final = frozenset(
 class Config(Struct, frozen=True, kw_only=True):
     """The settings of a member. Times are in seconds, sizes in bytes.
 
-    The defaults suit three browser windows on one machine. All members of a cluster should use the
+    The defaults suit a few members on a fast network. All members of a cluster should use the
     same settings. Differences cannot harm the data, but a member whose ``election_timeout`` is
     close to the leader's ``heartbeat_interval`` starts needless elections.
 
@@ -88,21 +88,27 @@ class Config(Struct, frozen=True, kw_only=True):
 
     target_size: int = 3
     """The number of voters to which the cluster grows automatically. It must be odd."""
-    voter_priority: int = PROCESS
-    """How suitable this member is as a voter; the leader prefers higher values. A process has 2 and
-    a browser window 1. A phone on battery and a ``wraft.node.Member`` that stores nothing have 0.
-    If any member has 2 or more, only such members vote, unless a client chooses otherwise.
+    voter_priority: int = STABLE
+    """How suitable this member is as a voter; the leader prefers higher values.
+
+    A member with 2 or more is *stable*, like a server. One with less is *transient*: it may leave
+    at any time, like a browser window. Transient members vote only if there is no stable one,
+    unless an operator chooses them, and lose their vote as soon as they disconnect.
     """
     is_volatile: bool | None = None
     """Whether the storage ends with this member; by default, whether it is a ``MemoryStorage``.
     While any voter is not volatile, a volatile member has priority 0, and is not promoted.
     """
-    is_page: bool = False
-    """Whether this member is a page, which no operator can update in turn with the others.
+    switch_immediately: bool = False
+    """Whether to switch the cluster to this member's newer release without waiting for the others,
+    which then stop applying entries until they are updated.
 
-    A page switches the cluster to its newer release without waiting for the other members, which
-    then stop applying entries until they are updated. It also keeps ``Node.state`` migrated before
-    the switch, and accepts a replay that an amended release has changed.
+    Set it where nobody can update the members in turn. Until the switch, this member holds back its
+    queued commands, and keeps ``Node.state`` migrated.
+    """
+    accept_amended_replay: bool = False
+    """Whether to continue with the new state if an amended release changes what the log means.
+    Otherwise, the member serves nothing until an operator calls ``Admin.take_snapshot``.
     """
     max_members: int = 128
     """The maximum number of voters and learners that a leader adds automatically; see
@@ -112,8 +118,8 @@ class Config(Struct, frozen=True, kw_only=True):
     learner_timeout: float = 30.0
     """A leader removes a learner that has been silent for this long. The learner may rejoin."""
     replacement_timeout: float = 10.0
-    """How long a process must be disconnected and silent before a learner replaces it as a voter.
-    Set it longer than a restart takes. A window is replaced immediately. This is also how long a
+    """How long a stable voter must be disconnected and silent before a learner replaces it.
+    Set it longer than a restart takes. This is also how long a
     learner must be connected before it replaces a voter with a lower ``voter_priority``.
     """
     catch_up_timeout: float = 20.0
@@ -160,7 +166,8 @@ class Config(Struct, frozen=True, kw_only=True):
             value = getattr(self, name)
             if kind in (int, float):
                 check_number(name, value, whole=kind is int, may_be_zero=name in _MAY_BE_ZERO)
-        check_type("is_page", self.is_page, bool, "True or False")
+            elif kind is bool:
+                check_flag(name, value)
         check_type("is_volatile", self.is_volatile, bool | None, "True, False or None")
         if self.election_timeout < 2 * self.heartbeat_interval:
             least = f"at least twice heartbeat_interval ({self.heartbeat_interval})"
@@ -176,3 +183,14 @@ class Config(Struct, frozen=True, kw_only=True):
 
     def _error(self, name: str, allowed: str) -> InvalidConfig:
         return InvalidConfig(f"{name} is {getattr(self, name)!r}, but must be {allowed}")
+
+
+class Advice(Struct, frozen=True, kw_only=True):
+    """The remedies that error messages name. A host replaces them with what its users can do."""
+
+    bootstrap: str = "`Admin.bootstrap`"
+    """How to start a new cluster."""
+    accept_replay: str = "`Admin.take_snapshot(accept_replay=True)`"
+    """How to continue with a state that a replay has changed."""
+    closed: str = "it takes no more commands"
+    """What follows from a cluster being closed."""

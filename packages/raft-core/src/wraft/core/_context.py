@@ -120,13 +120,13 @@ class Context:
         is_owner: bool = False,  # noqa: FBT001, FBT002
     ) -> None:
         self.sender: Final = sender
-        """Who proposed the command: a person's id in a page, and otherwise the member's id. It is
+        """Who proposed the command: the member's id, unless its host names a person. It is
         "" for a timer, and "client:" for a client that is not a member, followed by the id of its
         token, if any.
         """
         self.is_owner: Final = is_owner
-        """Whether the sender was an owner of the page's data when they proposed the command. It
-        prevents accidents, not attacks: any member can claim it (``Node.enqueue``)."""
+        """Whether the sender was an owner of the data when they proposed the command. It
+        prevents accidents, not attacks: any member can claim it (``Host.enqueue``)."""
         self.now: Final = now
         """When the leader appended the command, in seconds since 1970. It never decreases."""
         self.timers: dict[int, tuple[float, Any, bool] | None] = {}

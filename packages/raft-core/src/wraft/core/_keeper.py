@@ -74,7 +74,7 @@ class KeeperState(Struct, frozen=True, array_like=True):
     incoming: StoredSnapshot | None = None
     """A newer snapshot that is not complete."""
     is_closed: bool = False
-    """Marks what remains of a copy whose invite link was replaced. It answers no requests."""
+    """Marks what remains of a copy whose cluster key was replaced. It answers no requests."""
     damaged_upto: Index = 0
     """The storage found damage, which a snapshot that includes this entry replaces."""
 

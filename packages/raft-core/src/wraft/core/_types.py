@@ -97,7 +97,7 @@ class Entry(Struct, frozen=True, array_like=True, gc=False):
 
 
 class Release(Struct, frozen=True, array_like=True, gc=False):
-    """One version of the code of an app's State (``_state_machine.releases``).
+    """One version of the code of an app's State (``_release.catalog``).
 
     The hash of the code tells apart releases that two branches made with the same number.
     """

@@ -1,4 +1,4 @@
-"""A member's events, for logs, pages and tests.
+"""A member's events, for logs, user interfaces and tests.
 
 Events are derived by comparing successive states of the member, so they cost nothing unless there
 is an observer.
@@ -178,7 +178,7 @@ class Changes:
         """Return the new events in a fixed order, ignoring changes that have since been undone."""
         events: list[Event] = []
         raft = self.driver.raft
-        dropped = self.driver.dropped
+        dropped = self.driver.peers.dropped
         role, leader, configuration, connected, snapshot, count, incompatible, error = self._known
         if raft.role is not role:
             events.append(RoleChanged(raft.role, raft.term))
@@ -201,7 +201,7 @@ class Changes:
                 for peer, message in sorted(dropped.incompatible.items())
                 if incompatible.get(peer) != message
             ]
-        other_clusters = self.driver.peer_headers.other_clusters
+        other_clusters = self.driver.peers.headers.other_clusters
         if other_clusters != self._other_clusters:
             events += [
                 OtherClusterFound(peer, other.cluster, other.voters, other.commit_index)
@@ -262,7 +262,7 @@ class Changes:
 
     def _remember(self) -> None:
         raft = self.driver.raft
-        dropped = self.driver.dropped
+        dropped = self.driver.peers.dropped
         self._known = (
             raft.role,
             raft.leader,

@@ -227,7 +227,7 @@ class BoundedStorage(Protocol):
 
 
 class QueueStorage(Protocol):
-    """Stores the commands of ``Node.enqueue`` by number, separately from the journal.
+    """Stores the commands of ``Host.enqueue`` by number, separately from the journal.
 
     A change must be durable when the call returns. A lossy storage may lose the newest changes in a
     crash, and with them the latest commands. If one of those was already sent, it may still be
@@ -283,14 +283,14 @@ class HasApplyState(Protocol[Command_contra, Result_co]):
 
 
 @runtime_checkable
-class ForcedState(Protocol):
+class RecoveryAwareState(Protocol):
     """A State that is notified when its cluster is recovered from a backup or a survivor.
 
     Such a recovery can lose commands (``wraft.core.recovery``), so a State that issues
     increasing numbers, such as fencing tokens, could otherwise issue the same number twice.
     """
 
-    def on_forced(self, forced_at: int, /) -> None:
+    def on_forced_recovery(self, forced_at: int, /) -> None:
         """Change the state after the survivor's last command. It must be deterministic.
 
         :param forced_at: microseconds since 1970, by the clock of the machine that forced the new

@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from wraft.core._checks import requester
 from wraft.core._consensus.configuration import Configuration, encode_configuration
 from wraft.core._consensus.log import Restored
-from wraft.core._driver.state_copies import Backup
+from wraft.core._driver.state_transfer import Backup
 from wraft.core._journal.drafts import promote_snapshot
 from wraft.core._journal.records import restore
 from wraft.core._journal.startup import (
@@ -27,7 +27,7 @@ from wraft.core._journal.startup import (
     drop_torn_record,
     latest_configuration,
 )
-from wraft.core._state_machine.sessions import decode_session_commands
+from wraft.core._state_machine import decode_session_commands
 from wraft.core._types import (
     COMMAND,
     CONFIGURATION,
@@ -180,8 +180,8 @@ async def force_new_cluster(
     4. Start all other members with empty storages and new ids, so that they join.
 
     Commands that only the lost members acknowledged may be lost. Conversely, every entry in this
-    journal becomes committed, even if its proposer got no reply. A ``ForcedState`` is notified, so
-    that it can avoid reissuing numbers that the lost commands handed out.
+    journal becomes committed, even if its proposer got no reply. A ``RecoveryAwareState`` is
+    notified, so that it can avoid reissuing numbers that the lost commands handed out.
 
     The other members must never run again with their old journals: together they still have a
     majority of the old cluster, and would continue it separately. To limit the harm, the new
@@ -190,7 +190,7 @@ async def force_new_cluster(
 
     :param storage: the survivor's storage, not yet loaded; it is closed on return
     :param others_are_lost: pass True to confirm that you have read this
-    :param now: seconds since 1970, for a ``ForcedState`` and to tell two recoveries from one
+    :param now: seconds since 1970, for a ``RecoveryAwareState`` and to tell two recoveries from one
         journal apart. Defaults to this machine's clock
     :param skip: entries that no member can apply (``Status.state.stuck_entry``). All their commands
         fail with ``CommandFailed``, even if retried. Skipping an entry without commands drops the

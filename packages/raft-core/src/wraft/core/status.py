@@ -1,4 +1,4 @@
-"""A member's current view of the cluster as plain values, for operators, pages and tests."""
+"""A member's current view of the cluster as plain values, for operators, hosts and tests."""
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -157,7 +157,7 @@ class StateStatus(Struct, frozen=True, kw_only=True):
     """The number of the app release that the cluster uses if this member lacks it, otherwise 0."""
     newer_commands: int = 0
     """How many pending commands a later release has queued on this member. They stay stored, but
-    are neither proposed nor listed in ``Node.queued`` until the member is updated again."""
+    are neither proposed nor listed in ``Host.queued`` until the member is updated again."""
     outdated_members: tuple[NodeId, ...] = ()
     """All members known to have stopped applying entries."""
     stuck_entry: Index = 0
@@ -235,14 +235,14 @@ def status_of_member(driver: Driver) -> Status:
         quota=driver.quota.usage(),
         peers=replace(
             status.peers,
-            incompatible=dict(driver.dropped.incompatible),
-            other_clusters=dict(driver.peer_headers.other_clusters),
+            incompatible=dict(driver.peers.dropped.incompatible),
+            other_clusters=dict(driver.peers.headers.other_clusters),
         ),
         state=replace(
             status.state,
             error=driver.health.error,
             missing_release=driver.health.missing_release,
-            newer_commands=driver.queue.newer_commands,
+            newer_commands=driver.requests.queue.newer_commands,
             migration_error=machine.programs.migration_error,
             stuck_entry=blocked.entry if blocked else 0,
             unstorable=machine.unstorable,
@@ -251,7 +251,7 @@ def status_of_member(driver: Driver) -> Status:
         log=replace(
             status.log,
             compaction_error=driver.compaction_error,
-            snapshot_index=driver.durable_snapshot_index,
+            snapshot_index=driver.journal.durable_snapshot_index,
         ),
     )
 

@@ -64,7 +64,7 @@ class Clusters:
                 self._test.cancel()
             for cluster in self.loops:
                 for number in cluster.running:
-                    cluster[number].halt(Stopped(f"{error} It interrupted:\n{where}"))
+                    cluster[number].host.halt(Stopped(f"{error} It interrupted:\n{where}"))
             raise
 
     def stop(self, cluster: LocalCluster[Any]) -> None:

@@ -175,7 +175,7 @@ class LocalCluster(Generic[S_co]):
     def _on_nondeterminism(self, error: NondeterminismError) -> None:
         self._nondeterminism = self._nondeterminism or error
         for number in self.running:
-            self[number].halt(error)
+            self[number].host.halt(error)
 
     def _raise_nondeterminism(self) -> None:
         if self._nondeterminism is not None:
@@ -270,7 +270,7 @@ class LocalCluster(Generic[S_co]):
         """
         member = self._member(number)
         self._partitions.kill(self._ids[number])
-        member.member.node.halt(Stopped("this member was killed"))
+        member.member.node.host.halt(Stopped("this member was killed"))
         del self._members[number]
         await member.stop()
 

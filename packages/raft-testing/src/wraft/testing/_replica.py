@@ -4,21 +4,20 @@ from functools import partial
 from typing import Any, Generic, TypeVar, cast, overload
 
 from wraft.core import Call, StateChecks
-from wraft.core._determinism.muting import muted
+from wraft.core._commands.methods import QueryOf
 from wraft.core._driver.countdowns import Countdowns
 from wraft.core._driver.proposals import require_proposable
-from wraft.core._state_machine.commands import QueryOf
-from wraft.core._state_machine.hooks import Hooks
+from wraft.core._protection.determinism.muting import muted
+from wraft.core._release.rules import check_state
+from wraft.core._state_machine.observers import Observers
 from wraft.core._state_machine.sessions import (
-    OWNER,
     SessionCommands,
     encode_session_commands,
     encode_timer_entry,
 )
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.timeline import MAX_TIMERS, TIMER_INTERVAL
-from wraft.core._state_machine.validation import check_state
-from wraft.core._state_machine.values import ValueChanged
+from wraft.core._values.coercions import ValueChanged
 from wraft.core.errors import CommandFailed, InvalidState, NondeterminismError, QueryFailed
 from wraft.core.interfaces import HasApplyState
 
@@ -64,10 +63,10 @@ class Replica(Generic[S_co]):
         if check_seconds is not None:
             self._checks = StateChecks(self._nondeterminism.append, seconds=check_seconds)
         self._errors: list[Exception] = []
-        hooks = Hooks(on_failed=self._errors.append)
+        observers = Observers(on_failed=self._errors.append)
         unchecked = partial(StateMachine, wrap_repeats=muted)
         new_machine = unchecked if self._checks is None else self._checks.machine
-        self.machine: StateMachine = new_machine(untyped, hooks=hooks, is_shared=True)
+        self.machine: StateMachine = new_machine(untyped, observers=observers, is_shared=True)
         """The state machine that wraps the state, as in a member."""
         self.machine.timeline.cluster = str(seed)
         self.machine.timeline.now = now
@@ -107,11 +106,12 @@ class Replica(Generic[S_co]):
         if not sender:
             raise ValueError('only a timer has the sender "": let it run with advance')
         machine = self.machine
-        sender = OWNER + sender if is_owner else sender
         data = machine.codec.encode_command(command)
         require_proposable(data, sender)
         number, self._next = self._next, self._next + 1
-        batch = SessionCommands("replica", number, number, (data,), sender=sender)
+        batch = SessionCommands(
+            "replica", number, number, (data,), sender=sender, is_owner=is_owner
+        )
         _, _, (outcome,) = machine.apply(encode_session_commands(batch))
         self._raise_nondeterminism()
         try:

@@ -27,7 +27,8 @@ from typing import TYPE_CHECKING, Any, Final, Generic, NoReturn, TypeVar, cast
 from urllib.parse import quote
 
 from wraft.core import RaftError, Refused
-from wraft.core.unstable import Contents, Guess
+from wraft.core.host import Contents
+from wraft.core.unstable import Guess
 from wraft.testing import Replica
 from wraft.web._shell.page.urls import format_fragment
 from wraft.web._shell.ui.saving import CONNECTING

@@ -14,7 +14,7 @@ from wraft.core._consensus.membership.automatic import (
     next_growth,
     next_replacement,
     next_substitution,
-    next_without_windows,
+    next_without_transient,
 )
 from wraft.core._consensus.quorum import fault_tolerance
 
@@ -206,7 +206,7 @@ def test_learners_substitute_for_lost_voters_which_become_learners(
 def test_an_odd_number_of_processes_take_all_votes(
     configuration: Configuration, processes: str, after: Configuration | None
 ) -> None:
-    changed = next_without_windows(configuration, processes)
+    changed = next_without_transient(configuration, processes)
     assert outcome(configuration, changed) == after
 
 

@@ -21,7 +21,7 @@ from wraft.core._wire.messages import AppendReply, Header
 
 CONFIG = Config(replacement_timeout=5.0, learner_timeout=1000.0, voter_priority=1)
 AS_PROCESS = replace(CONFIG, voter_priority=2)
-PHONE, WINDOW, PROCESS = (Header(voter_priority=priority) for priority in range(3))
+PHONE, WINDOW, STABLE = (Header(voter_priority=priority) for priority in range(3))
 
 
 def windows(configuration: Configuration) -> Member:
@@ -94,7 +94,7 @@ def test_a_window_that_a_client_has_made_a_voter_may_return() -> None:
 
 def test_the_windows_give_up_their_votes_once_a_process_has_been_here_for_a_while() -> None:
     member = windows(of("abc"))
-    member.step(HeaderReceived("x", PROCESS))
+    member.step(HeaderReceived("x", STABLE))
     connect(member, "bcx")
     assert run(member, 4.8, "bcx") == of("abc", "x")
     connect(member, "bc")
@@ -105,7 +105,7 @@ def test_the_windows_give_up_their_votes_once_a_process_has_been_here_for_a_whil
 
 def test_they_do_so_also_while_one_of_them_is_closed() -> None:
     member = windows(of("abc"))
-    member.step(HeaderReceived("x", PROCESS))
+    member.step(HeaderReceived("x", STABLE))
     connect(member, "bx")
     assert run(member, 1.0, "bx") == of("x", "abc")
 
@@ -113,7 +113,7 @@ def test_they_do_so_also_while_one_of_them_is_closed() -> None:
 def test_the_votes_go_only_to_a_process_that_answers() -> None:
     member = windows(of("abc"))
     run(member, 2.0, "c")
-    member.step(HeaderReceived("b", PROCESS))
+    member.step(HeaderReceived("b", STABLE))
     assert run(member, 20.0, "c") == of("abc")
     assert run(member, 0.5, "bc") == of("b", "ac")
 
@@ -192,7 +192,7 @@ def test_a_voter_gives_its_place_only_while_no_voter_recovers() -> None:
 
 def test_the_leader_keeps_the_roles_that_a_client_has_chosen() -> None:
     member = windows(of("abc", "x"))
-    member.step(HeaderReceived("x", PROCESS))
+    member.step(HeaderReceived("x", STABLE))
     change(member, demote="x")
     assert run(member, 20.0, "bcx") == of("abc", "x")
     change(member, target_size=0, name="me.2", after="me.1")

@@ -43,7 +43,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     - ``survivor``: the member and time of the forced recovery that began this ``generation``.
     - ``chosen``: the members whose roles a client has set, newest last. The leader does not change
       these roles automatically (``membership.automatic``).
-    - ``forced_at``: when this generation began (``interfaces.ForcedState``).
+    - ``forced_at``: when this generation began (``interfaces.RecoveryAwareState``).
     - ``quota_bytes``: the state quota for subsequent commands.
     - ``awaits_voters``: the cluster began with one voter and expects more (``bootstrap``).
     - ``app``: the name of the State of the member that bootstrapped the cluster.

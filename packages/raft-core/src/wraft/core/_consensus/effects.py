@@ -196,7 +196,7 @@ class Send(Struct):
 
 
 class Output(Struct):
-    """The effects of a step. Carry out ``install`` and then ``apply`` before the next step.
+    """The effects of a step. Execute ``install`` and then ``apply`` before the next step.
 
     Everything else may happen in any order, subject to ``Send.after``.
     """
@@ -217,6 +217,8 @@ class Output(Struct):
     replies: Sequence[OperationReply] = ()
     incompatible: Sequence[tuple[NodeId, str]] = ()
     """Peers that sent data in a newer format, with a message for the user."""
+    wants_snapshot: bool = False
+    """Whether to take a snapshot of the state, even if none is due."""
     role: Role | None = None
     """The new role, if it changed."""
     configuration: Configuration | None = None

@@ -17,7 +17,7 @@ from wraft.core._wire.messages import RequestVote, TimeoutNow, VoteReply
 # --- candidates ---------------------------------------------------------------------------------
 
 
-def campaigns(raft: RaftState) -> bool:
+def may_start_election(raft: RaftState) -> bool:
     """Whether this member may start an election.
 
     Voters may, including one that an uncommitted entry removes: if no other member has that entry,
@@ -40,7 +40,7 @@ def campaigns(raft: RaftState) -> bool:
 
 def on_election_timeout(raft: RaftState, *, pre_vote: bool = True) -> None:
     """Start an election, because the election timeout has elapsed without word from a leader."""
-    if campaigns(raft):
+    if may_start_election(raft):
         if not releases.lets_others_campaign(raft):
             campaign(raft, pre_vote=pre_vote)
     elif raft.leader is not None:
@@ -92,7 +92,7 @@ def on_timeout_now(raft: RaftState, sender: NodeId, _message: TimeoutNow) -> Non
     """Start an election without a pre-vote, at the request of the current leader."""
     if sender != raft.leader or raft.role is not Role.FOLLOWER:
         return
-    if campaigns(raft) and releases.may_lead(raft, raft.node_id):
+    if may_start_election(raft) and releases.may_lead(raft, raft.node_id):
         raft.become_candidate()
         _request_votes(raft, pre=False, transfer=True)
 

@@ -1,6 +1,6 @@
 """The Raft algorithm of one member: the term rule, and the handler for each input and message.
 
-A step takes the current time and a batch of inputs, and returns the effects to carry out. It has no
+A step takes the current time and a batch of inputs, and returns the effects to execute. It has no
 clock, I/O or randomness of its own, so the same steps always produce the same results. The handlers
 are functions over ``RaftState``, in the other modules of ``consensus``.
 """
@@ -52,6 +52,7 @@ from wraft.core._types import (
     LEADER,
     Index,
     NodeId,
+    Release,
     Role,
     Time,
     generation_of,
@@ -89,7 +90,7 @@ from wraft.core._wire.messages import (
 
 
 class Raft(RaftState):
-    """The algorithm for one member. Call ``step``, and carry out its output before the next call.
+    """The algorithm for one member. Call ``step``, and execute its output before the next call.
 
     This adds the driver's entry points to ``RaftState``, and has no state of its own. It is a
     separate class because the handlers import ``RaftState``.
@@ -98,6 +99,7 @@ class Raft(RaftState):
     :param rng: the only source of randomness, for election timeouts
     :param now: the time in seconds; it must never decrease between steps
     :param app: the name of its app
+    :param release: see ``Code.release``
     """
 
     def __init__(
@@ -108,8 +110,10 @@ class Raft(RaftState):
         rng: Random,
         now: float,
         app: str = "",
+        release: Release | None = None,
     ) -> None:
         super().__init__(config, restored, rng=rng, now=now, app=app)
+        self.code.release = release
         amnesia.on_start(self, restored.incarnation)
 
     def step(self, now: float, inputs: Sequence[Input], time: Time = 0) -> Output:
@@ -397,7 +401,7 @@ def _deadline_of_role(raft: RaftState) -> float:
         return min(
             leadership.heartbeat_deadline, leadership.notice_deadline, leadership.batch_deadline
         )
-    if raft.leader is not None or raft.keepers.connected or election.campaigns(raft):
+    if raft.leader is not None or raft.keepers.connected or election.may_start_election(raft):
         return raft.election_deadline
     return inf
 
@@ -419,6 +423,7 @@ def _take_changes(raft: RaftState, out: Output) -> None:
         out.replies, raft.replies = raft.replies, []
     if raft.incompatible:
         out.incompatible, raft.incompatible = raft.incompatible, []
+    out.wants_snapshot, raft.wants_snapshot = raft.wants_snapshot, False
     role, configuration = raft.reported
     out.role = raft.role if raft.role is not role else None
     out.configuration = raft.configuration if raft.configuration != configuration else None

@@ -172,7 +172,7 @@ class RaftState:
         self.unreadable_digest: bytes | None = None
         """The digest of a leader's snapshot that only a later version can read."""
         self.wants_snapshot = False
-        """Asks the driver for a snapshot of the state, even if none is due."""
+        """See ``Output.wants_snapshot``. Whoever sets it must clear ``is_routine``."""
 
         # Peers.
         self.connected: frozenset[NodeId] = frozenset()

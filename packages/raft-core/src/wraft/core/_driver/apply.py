@@ -4,18 +4,16 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from msgspec import Struct
 
+from wraft.core._commands import Outcome
 from wraft.core._consensus.configuration import decode_configuration
 from wraft.core._consensus.effects import Applied, ApplyFailed, Input, UpgradeOffered
 from wraft.core._consensus.log import Snapshot
 from wraft.core._consensus.state import RaftState
-from wraft.core._driver.durable_queue import DurableQueue
 from wraft.core._driver.health import Blocked, StateHealth, active_version
-from wraft.core._driver.proposals import Proposals
-from wraft.core._driver.remote_clients import RemoteClients
-from wraft.core._driver.throttle import SLOW_ENTRY_SECONDS, Throttle
+from wraft.core._driver.requests import Requests
+from wraft.core._driver.throttle import SLOW_ENTRY_SECONDS
 from wraft.core._journal.writer import ORDINARY_SECONDS, Compaction
-from wraft.core._state_machine.sessions import Outcome, decode_session_commands
-from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._state_machine import StateMachine, decode_session_commands
 from wraft.core._types import (
     COMMAND,
     CONFIGURATION,
@@ -38,11 +36,8 @@ class Applier(Struct, frozen=True):
 
     machine: StateMachine
     health: StateHealth
-    proposals: Proposals
-    queue: DurableQueue
-    clients: RemoteClients
+    requests: Requests
     compaction: Compaction
-    throttle: Throttle
     clock: Callable[[], float]
     put: Callable[[Input], None]
     """Queues an input for the next step: results for other members, or a proposal to retry."""
@@ -56,9 +51,9 @@ class Applier(Struct, frozen=True):
         except UnsupportedVersion as error:
             self._stop(0, str(error), error)
         else:
-            self.proposals.on_snapshot_installed()
-            self.queue.on_snapshot_installed()
-            self.clients.on_snapshot_installed()
+            self.requests.proposals.on_snapshot_installed()
+            self.requests.queue.on_snapshot_installed()
+            self.requests.clients.on_snapshot_installed()
             self._announce_release()
 
     def apply(
@@ -80,10 +75,10 @@ class Applier(Struct, frozen=True):
                 self._stop(entry.index - 1, message, error, stuck_entry)
                 break
             seconds = self.clock() - started
-            if seconds > ORDINARY_SECONDS or self.throttle.window:
+            if seconds > ORDINARY_SECONDS or self.requests.throttle.window:
                 self._record_duration(first, len(outcomes), started, seconds)
             if seconds > ORDINARY_SECONDS or entry is not entries[-1]:
-                self.machine.hooks.report_progress()
+                self.machine.observers.report_progress()
             is_local = self._deliver(client, first, outcomes, entry.data)
             if not is_local and entry.index in proposers:
                 origin, first = proposers[entry.index]
@@ -97,20 +92,20 @@ class Applier(Struct, frozen=True):
         # In a draft, the checks or a debugger make commands slow.
         if seconds > ORDINARY_SECONDS and not self.machine.programs.releases.is_draft:
             self.compaction.on_slow_entry(seconds, commands)
-        if seconds > SLOW_ENTRY_SECONDS or self.throttle.window:
-            self.throttle.on_applied(first, commands, seconds, started + seconds)
-            self.proposals.window = self.throttle.window
+        if seconds > SLOW_ENTRY_SECONDS or self.requests.throttle.window:
+            self.requests.throttle.on_applied(first, commands, seconds, started + seconds)
+            self.requests.proposals.window = self.requests.throttle.window
 
     def _deliver(self, client: str, first: int, outcomes: list[Outcome], data: bytes) -> bool:
         """Give outcomes to their client. Return False if it does not use this member."""
         count = self.machine.sessions.command_count
-        if client == self.proposals.client:
-            if again := self.proposals.on_applied(first, outcomes, data, count):
+        if client == self.requests.proposals.client:
+            if again := self.requests.proposals.on_applied(first, outcomes, data, count):
                 self.put(again)
-        elif client in self.queue.clients:
-            self.queue.on_applied(first, outcomes, data)
-        elif client in self.clients.connected:
-            self.clients.on_applied(client, first, outcomes, data, count)
+        elif client in self.requests.queue.clients:
+            self.requests.queue.on_applied(first, outcomes, data)
+        elif client in self.requests.clients.connected:
+            self.requests.clients.on_applied(client, first, outcomes, data, count)
         else:
             return False
         return True
@@ -118,7 +113,7 @@ class Applier(Struct, frozen=True):
     def prepare_switch(self, raft: RaftState) -> None:
         """While an earlier release is active, migrate a copy of the state and offer this member's.
 
-        A process (``is_lazy``) migrates once, as a trial. A page does so after every change,
+        A member that ``is_lazy`` migrates once, as a trial. Any other does so after every change,
         because it shows the copy. If ``migrate`` fails, only this member stops.
         """
         programs = self.machine.programs
@@ -145,8 +140,8 @@ class Applier(Struct, frozen=True):
 
     def _announce_release(self) -> None:
         version = active_version(self.machine, self.health)
-        self.proposals.on_release(version)
-        self.clients.on_release(version)
+        self.requests.proposals.on_release(version)
+        self.requests.clients.on_release(version)
 
 
 def install(snapshot: Snapshot, machine: StateMachine) -> None:
@@ -162,7 +157,7 @@ def apply_again(entries: Iterable[Entry], machine: StateMachine) -> None:
 
     :raises UnsupportedVersion, StateFailed: an entry cannot be applied
     """
-    with machine.hooks.replaced(on_applied=None, on_failed=None):
+    with machine.observers.replaced(on_applied=None, on_failed=None):
         for entry in entries:
             if entry.kind in (COMMAND, SKIPPED):
                 _apply_commands(entry, machine)
@@ -183,11 +178,11 @@ def apply_to_copy(entries: Sequence[Entry], machine: StateMachine) -> StateMachi
 
 
 def _apply_commands(entry: Entry, machine: StateMachine) -> tuple[str, int, list[Outcome]]:
-    machine.hooks.applying[0] = entry.index
+    machine.observers.applying[0] = entry.index
     try:
         return machine.apply(entry.data, entry.time / 1e6, skipped=entry.kind == SKIPPED)
     finally:
-        machine.hooks.applying[0] = 0
+        machine.observers.applying[0] = 0
 
 
 def _apply_configuration(entry: Entry, machine: StateMachine) -> None:
@@ -198,7 +193,7 @@ def _apply_configuration(entry: Entry, machine: StateMachine) -> None:
         machine.quota.limit = configuration.quota_bytes
         machine.timeline.cluster = configuration.cluster
         if begins_generation(entry.term):
-            machine.on_forced(configuration.forced_at)
+            machine.on_forced_recovery(configuration.forced_at)
 
 
 def known_outcomes(data: bytes, machine: StateMachine, health: StateHealth) -> list[Outcome] | None:

@@ -5,7 +5,7 @@ from heapq import heapify, heappop, heappush
 from math import inf
 from typing import Final
 
-from wraft.core._state_machine.timeline import Timeline
+from wraft.core._state_machine import Timeline
 
 MAX_EXPIRED: Final = 1000
 """The maximum number of timers that one entry names, so that commands get their turn."""

@@ -44,8 +44,9 @@ class DatagramRouter(Timed):
         raft: RaftState,
         dropped: DroppedMessages,
         transmit: Callable[[NodeId, Datagrams], None],
+        on_datagram: OnDatagram = lambda _sender, _data: None,
     ) -> None:
-        self.on_datagram: OnDatagram | None = None
+        self._on_datagram = on_datagram
         self._raft = raft
         self._dropped = dropped
         self._transmit = transmit
@@ -69,8 +70,8 @@ class DatagramRouter(Timed):
         own = self._raft.node_id
         for datagram in message.datagrams:
             to = datagram.to
-            if self.on_datagram is not None and to in (None, "", own):
-                self.on_datagram(datagram.sender or peer, datagram.data)
+            if to in (None, "", own):
+                self._on_datagram(datagram.sender or peer, datagram.data)
             if to is not None and to != own:
                 self._add(Datagram(datagram.data, peer, to))
         self._transmit_if_due(now)

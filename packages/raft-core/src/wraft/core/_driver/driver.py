@@ -1,11 +1,20 @@
 """A running member, which feeds messages, proposals and reads to the algorithm.
 
-Each new input runs the *pump*, unless it is already running. The pump takes all queued inputs, runs
-one step of the algorithm and executes its output. Inputs that arrive meanwhile go into the next
-step. With a synchronous storage, a single call receives a message, persists it and replies.
+Each new input runs the *pump*, unless it is already running. That is the loop which etcd's
+documentation describes for its ``Ready``::
+
+    while there are inputs:                   # _run_steps
+        out = raft.step(now, inputs)          # _step
+        send out.sends                        # _execute; a reply waits until its write is durable
+        store out.write
+        apply out.install and out.apply
+        answer out.answers and out.reads
+
+Where etcd calls ``Advance``, a finished write is an input of a later step (``Persisted``). With a
+synchronous storage, a single call therefore receives a message, persists it and replies.
 
 Most steps are *routine*: they only replicate commands and confirm reads. Headers, membership
-changes, repairs and status observers are handled only after the other steps.
+changes, repairs and status observers are handled only around the other steps.
 
 The driver has no event loop. ``Node`` supplies real time, and the simulator virtual time.
 """
@@ -14,11 +23,11 @@ import logging
 from collections.abc import Callable, Sequence
 from functools import partial
 from math import inf
-from typing import Any, Final, NamedTuple, get_args
+from typing import Any, Final, get_args
 
 from msgspec.structs import replace
 
-from wraft.core._config import MAX_PENDING, MAX_PROPOSAL_BYTES, Config
+from wraft.core._config import MAX_PENDING, MAX_PROPOSAL_BYTES, Advice
 from wraft.core._consensus import busy
 from wraft.core._consensus.configuration import MAX_CONFIGURATION_BYTES, encoded_size
 from wraft.core._consensus.effects import (
@@ -37,32 +46,25 @@ from wraft.core._consensus.effects import (
 from wraft.core._consensus.extensions.amnesia import own_incarnation
 from wraft.core._consensus.extensions.releases import outdated_members
 from wraft.core._consensus.log import Restored
-from wraft.core._consensus.membership.bootstrap import awaits_voters
 from wraft.core._consensus.raft import Raft
-from wraft.core._consensus.state import RaftState
 from wraft.core._driver.apply import Applier, known_outcomes, split_forwarded
 from wraft.core._driver.audit import Audit
-from wraft.core._driver.corruption import CorruptionCheck
-from wraft.core._driver.datagrams import DatagramRouter
-from wraft.core._driver.dropped_messages import DroppedMessages
+from wraft.core._driver.corruption import CorruptionCheck, CorruptState
+from wraft.core._driver.datagrams import OnDatagram
 from wraft.core._driver.durable_queue import DurableQueue
 from wraft.core._driver.health import StateHealth
 from wraft.core._driver.log_clock import LogClock
-from wraft.core._driver.operations import OperationDone, Operations
-from wraft.core._driver.outbox import Outbox
-from wraft.core._driver.peer_headers import PeerHeaders
+from wraft.core._driver.operations import OperationDone
+from wraft.core._driver.peers import NeededPeers, Peers
 from wraft.core._driver.proposals import AllDone, Done, Proposals
 from wraft.core._driver.quota import QuotaAlarm
-from wraft.core._driver.reads import PendingRead, PendingReads, ReadDone
-from wraft.core._driver.remote_clients import RemoteClient, RemoteClients
+from wraft.core._driver.reads import PendingRead, ReadDone
+from wraft.core._driver.remote_clients import RemoteClient
+from wraft.core._driver.requests import Requests
 from wraft.core._driver.rollback_cost import RollbackCost
-from wraft.core._driver.state_copies import StateCopies
-from wraft.core._driver.throttle import Throttle
 from wraft.core._driver.timer_queue import TimerQueue
 from wraft.core._journal.writer import JournalWriter, LoadedStorage
-from wraft.core._state_machine.sessions import decode_session_commands
-from wraft.core._state_machine.state_machine import StateMachine
-from wraft.core._state_machine.unstorable import export_json
+from wraft.core._state_machine import StateMachine, decode_session_commands
 from wraft.core._types import (
     MAX_METADATA_BYTES,
     Entry,
@@ -70,10 +72,9 @@ from wraft.core._types import (
     NodeId,
     RequestId,
     Role,
-    Term,
-    WriteId,
     name_of,
 )
+from wraft.core._values import export_json
 from wraft.core._wire.codec import decode_any_message
 from wraft.core._wire.messages import (
     FAILED,
@@ -89,8 +90,6 @@ from wraft.core._wire.messages import (
 from wraft.core.errors import (
     InvariantBroken,
     MalformedMessage,
-    NoLeader,
-    NondeterminismError,
     OperationRefused,
     OutcomeUnknown,
     Overloaded,
@@ -123,8 +122,9 @@ runs immediately, so a flood cannot fill the inbox, and counts towards its token
 
 
 class Driver:
-    """Runs the algorithm for one member. Treat ``raft`` and ``machine`` as read-only.
+    """Runs the algorithm for one member.
 
+    Only the algorithm changes ``raft``: in ``Raft.step``, and in ``busy.keep_alive``.
     Any method may run the pump, and so may invoke callbacks before it returns.
 
     :param health: a new one, which ``queue`` also reads
@@ -135,52 +135,19 @@ class Driver:
     :param wall_clock: returns seconds since 1970
     :param pumped: called after each run of the pump, when ``deadline``, ``error`` and anything in
         ``raft`` may have changed
+    :param on_datagram, on_needed_peers: see ``Peers``
+    :param keep_corrupt: see ``Node``
     """
 
     # For speed, as in ``RaftState``.
     __slots__ = (
-        "_applier",
-        "_asked_leader",
-        "_compaction",
-        "_config",
-        "_inbox",
-        "_journal",
-        "_log_clock",
-        "_needed_peers",
-        "_now",
-        "_on_needed_peers",
-        "_outbox",
-        "_proposals",
-        "_pumped",
-        "_pumping",
-        "_reads",
-        "_timers",
-        "_unreported_write",
-        "audit",
-        "clients",
-        "clock",
-        "corruption",
-        "datagrams",
-        "deadline",
-        "dropped",
-        "durable_snapshot_index",
-        "error",
-        "error_type",
-        "health",
-        "is_routine",
-        "machine",
-        "operations",
-        "peer_headers",
-        "queue",
-        "quota",
-        "raft",
-        "state_copies",
-        "throttle",
+        "_applier", "_inbox", "_log_clock", "_now", "_pumped", "_pumping", "_timers", "audit",
+        "clock", "corruption", "deadline", "error", "error_type", "health", "is_routine", "journal",
+        "machine", "peers", "quota", "raft", "requests",
     )  # fmt: skip
 
     def __init__(
         self,
-        config: Config,
         raft: Raft,
         machine: StateMachine,
         proposals: Proposals,
@@ -193,8 +160,11 @@ class Driver:
         clock: Callable[[], float],
         pumped: Callable[[], None],
         wall_clock: Callable[[], float] = lambda: 0.0,
+        on_datagram: OnDatagram = lambda _sender, _data: None,
+        on_needed_peers: Callable[[NeededPeers], None] | None = None,
+        keep_corrupt: Callable[[CorruptState], None] = lambda _state: None,
+        advice: Advice = Advice(),  # noqa: B008 - it is frozen
     ) -> None:
-        self.raft = raft
         self.deadline = inf
         """Call ``tick`` no later than this."""
         self.error: str | None = None
@@ -203,83 +173,61 @@ class Driver:
         """The class name of that error."""
         self.is_routine = False
         """During ``pumped``: whether only indexes and counters changed since the last call."""
-        self._pumping = False
-        self.audit = Audit(raft)
-        self.dropped = DroppedMessages()
-        self.operations = Operations(proposals.client, retry_interval=config.retry_interval)
         self.clock = clock
-        self._config = config
-        self.machine = machine
-        self.health = health
-        raft.code.release = machine.programs.releases.pinned
-        self._proposals = proposals
-        self.queue = queue
-        self.clients = RemoteClients()
-        self._log_clock = LogClock(config, raft, machine, health, wall_clock)
-        self.quota = QuotaAlarm(raft, machine.quota)
-        self._journal = JournalWriter(config, restored, storage)
-        self._compaction = self._journal.compaction
-        self._reads = PendingReads(
-            first=raft.rng.getrandbits(47),
-            retry_interval=config.retry_interval,
-            limit=MAX_PENDING,
-        )
         self._inbox: list[Input] = []
-        self.throttle = Throttle(self._on_rejected)
-        self._applier = Applier(
+        self._pumping = False
+        self._pumped = pumped
+        self._now = 0.0
+        """The time of the current step. Reading the clock costs as much as adding a proposal."""
+
+        # The algorithm, and the four parts that execute its output.
+        self.raft = raft
+        self.peers = Peers(
+            raft,
             machine,
             health,
-            proposals,
-            queue,
-            self.clients,
-            self._compaction,
-            self.throttle,
-            clock,
-            self._enqueue,
+            send=send,
+            clock=clock,
+            put=self._enqueue,
+            on_datagram=on_datagram,
+            on_needed=on_needed_peers,
         )
-        machine.hooks.on_progress = self._keep_alive
-        machine.hooks.run_rollback = RollbackCost(machine, clock).measure
-        self._outbox = Outbox(send, self._enqueue, self.dropped, MAX_PENDING)
-        self.peer_headers = PeerHeaders(raft, self.dropped, self._enqueue, self._outbox.transmit)
-        self._outbox.header = self.peer_headers.encoded
-        self.datagrams = DatagramRouter(raft, self.dropped, self._outbox.transmit_direct)
-        self.state_copies = StateCopies(raft, machine, health, self._outbox.transmit_direct, clock)
+        self.journal = JournalWriter(raft.config, restored, storage)
+        self.requests = Requests(raft, proposals, queue, advice)
+        self._applier = Applier(
+            machine, health, self.requests, self.journal.compaction, clock, self._enqueue
+        )
+
+        # The state, and what watches it.
+        self.machine = machine
+        self.health = health
+        self.audit = Audit(raft)
+        self.quota = QuotaAlarm(raft, machine.quota)
+        self._log_clock = LogClock(raft.config, raft, machine, health, wall_clock)
         self.corruption = CorruptionCheck(
             raft,
             machine,
             health,
-            self.state_copies,
-            transmit=self._outbox.transmit_direct,
+            self.peers.transfers,
+            transmit=self.peers.outbox.transmit_direct,
             recorded=restored.digest,
-            record=partial(self._journal.write_digest, done=partial(self._on_written, None)),
+            record=partial(self.journal.write_digest, done=partial(self._on_written, None)),
             clock=clock,
-            on_corrupt=lambda reason: self._reads.fail_all(lambda: StateFailed(reason)),
+            on_corrupt=lambda reason: self.requests.reads.fail_all(lambda: StateFailed(reason)),
+            keep=keep_corrupt,
+            advice=advice,
         )
+        machine.observers.on_progress = self._keep_alive
+        machine.observers.run_rollback = RollbackCost(machine, clock).measure
+
         self._timers = TimerQueue(
             {
-                proposals: proposals.due,
-                self.throttle: self.throttle.due,
-                self.operations: self.operations.due,
-                self._reads: self._reads.due,
-                self.datagrams: self.datagrams.due,
+                **self.requests.timers(),
+                **self.peers.timers(),
                 self._log_clock: self._log_clock.due,
-                self.state_copies: self.state_copies.due,
-                self.corruption: self.corruption.due,
-                self.corruption.local_checks: self.corruption.local_checks.due,
-                queue: lambda now: queue.retry(now, raft),
+                **self.corruption.timers(),
             }
         )
-        self._pumped = pumped
-        self._now = 0.0
-        """The time of the current step. Reading the clock costs as much as adding a proposal."""
-        self._unreported_write: WriteId = 0
-        """A durable write that nothing is waiting for, which the next step will report."""
-        self.durable_snapshot_index = self._compaction.snapshot_index
-        """The last entry in the latest snapshot that the storage has confirmed."""
-        self._asked_leader: tuple[NodeId | None, Term] | None = None
-        """The leader that has been sent all pending requests."""
-        self._needed_peers: NeededPeers | None = None
-        self._on_needed_peers: Callable[[NeededPeers], None] | None = None
 
     def log_time(self) -> float:
         """Return the time that this member would assign to a command as leader (Unix seconds)."""
@@ -288,7 +236,7 @@ class Driver:
     @property
     def compaction_error(self) -> str | None:
         """Why this member takes no snapshots, or None."""
-        return self.machine.unstorable or self._compaction.error
+        return self.machine.unstorable or self.journal.compaction.error
 
     # --- clients -------------------------------------------------------------------------------
 
@@ -302,7 +250,7 @@ class Driver:
             self._require_serving()
         if len(self._inbox) >= MAX_PENDING:
             raise Overloaded("inputs", MAX_PENDING)
-        proposals = self._proposals
+        proposals = self.requests.proposals
         if self._pumping:  # The running pump will take it in another step.
             return proposals.add(command, self._now, timeout, done)
         now = self.clock()
@@ -324,7 +272,7 @@ class Driver:
         self._require_serving()
         if len(self._inbox) >= MAX_PENDING:
             raise Overloaded("inputs", MAX_PENDING)
-        proposals = self._proposals
+        proposals = self.requests.proposals
         now = self.clock()
         requests = proposals.add_many(commands, now, timeout, done, sender=sender)
         if proposals.is_ready():
@@ -351,10 +299,10 @@ class Driver:
             client.on_answers([_refuse_unreadable(batch.request, error)])
             return
         if outcomes is None:
-            self.clients.on_proposed(client, batch)
+            self.requests.clients.on_proposed(client, batch)
             self._inbox.append(batch)
             fits = len(self._inbox) < _MAX_SHARED_BATCHES and len(batch.data) <= _MAX_SHARED_BYTES
-            if fits and self.clients.is_busy:
+            if fits and self.requests.clients.is_busy:
                 self._schedule_step(self.clock())
             else:
                 self._pump()
@@ -364,12 +312,12 @@ class Driver:
 
     def propose_queued(self) -> None:
         """Propose what was added to the queue, unless an earlier batch is in flight."""
-        self._inbox.extend(self.queue.take(self.clock(), self.raft))
+        self._inbox.extend(self.requests.queue.take(self.clock(), self.raft))
         self._pump()
 
     def forget(self, *requests: RequestId) -> None:
         """Do not call ``done`` of these proposals. They may still be applied."""
-        self._proposals.forget(*requests)
+        self.requests.proposals.forget(*requests)
 
     def read(self, timeout: float, done: ReadDone) -> PendingRead:
         """Call ``done(None)`` once the state reflects everything acknowledged before this call.
@@ -385,8 +333,8 @@ class Driver:
         if reason := self.health.error or self.corruption.refusal:
             raise StateFailed(reason)
         now = self.clock()
-        read = self._reads.add(done, now, timeout)
-        if len(self._reads) == 1:
+        read = self.requests.reads.add(done, now, timeout)
+        if len(self.requests.reads) == 1:
             self._pump()
         else:
             self._schedule_step(now)
@@ -394,13 +342,13 @@ class Driver:
 
     def forget_read(self, read: PendingRead) -> None:
         """Do not call ``done`` of this read."""
-        self._reads.forget(read)
+        self.requests.reads.forget(read)
 
     def request_snapshot(self, *, accept_replay: bool = False) -> None:
         """Compact the journal as soon as possible. See ``Admin.take_snapshot``."""
         if accept_replay:
             self.health.replay_error = None
-        self.raft.wants_snapshot = True
+        self.journal.compaction.is_requested = True
         self.is_routine = False
         self.tick()
 
@@ -438,19 +386,6 @@ class Driver:
         if self.health.blocked and self.raft.configuration.members == {self.raft.node_id}:
             raise StateFailed(self.health.blocked.message)  # Nobody else could apply the command.
 
-    def add_advice(self, error: RaftError) -> RaftError:
-        """Return this error, with advice if the cluster is closed or has not started yet."""
-        if isinstance(error, NoLeader) and self.raft.configuration.is_closed:
-            return NoLeader(f"{error}; this cluster is closed: it continues under a new link")
-        if isinstance(error, NoLeader) and awaits_voters(self.raft):
-            return NoLeader(f"{error}; this cluster takes no commands until more members vote")
-        if not isinstance(error, NoLeader) or self.raft.configuration.members:
-            return error
-        return NoLeader(
-            f"{error}; this member is in no cluster yet: it waits until a leader adds it. If there "
-            "is no cluster, start it once, with `wraft init` or `Admin.bootstrap`"
-        )
-
     def _schedule_step(self, now: float) -> None:
         """Handle all requests from this iteration of the event loop in a single step."""
         if self.deadline > now and not self._pumping:
@@ -474,7 +409,7 @@ class Driver:
             raise OperationRefused(f"the metadata may take {MAX_METADATA_BYTES} bytes in total")
         if encoded_size(replace(change, metadata=())) > MAX_CONFIGURATION_BYTES:
             raise OperationRefused("the change names too many members: make several smaller ones")
-        name, asked = self.operations.change(
+        name, asked = self.requests.operations.change(
             change,
             known=self.raft.configuration.change,
             expected_index=expected_index,
@@ -492,11 +427,11 @@ class Driver:
         """
         self.require_running()
         leader = self.raft.leader
-        name, asked = self.operations.transfer(
+        name, asked = self.requests.operations.transfer(
             to, leader=leader, now=self.clock(), timeout=timeout, done=done
         )
         if to is not None and to == leader:
-            self.operations.forget(name)
+            self.requests.operations.forget(name)
             done(to)
         else:
             self.put(asked)
@@ -524,15 +459,15 @@ class Driver:
         if self.error is not None:
             return
         try:
-            header = self.peer_headers.accepted.get(peer)
+            header = self.peers.headers.accepted.get(peer)
             if header is None or not payload.startswith(header):
                 self.is_routine = False
-                if (header := self.peer_headers.check(peer, payload)) is None:
+                if (header := self.peers.headers.check(peer, payload)) is None:
                     self._pump()
                     return
             message: Any = decode_any_message(payload, len(header))
             if (term := getattr(message, "term", 0)) > self.raft.term:
-                self.peer_headers.check_term(peer, term)
+                self.peers.headers.check_term(peer, term)
         except (MalformedMessage, UnsupportedVersion) as error:
             self._drop(peer, error)
             return
@@ -543,7 +478,7 @@ class Driver:
         if type(message) in _DRIVER_MESSAGES:
             self._on_driver_message(peer, message)
         elif len(self._inbox) >= MAX_PENDING:
-            self.dropped.count += 1
+            self.peers.dropped.count += 1
         else:
             if type(message) is Forward:
                 message = self._answer_duplicates(peer, message)
@@ -553,18 +488,18 @@ class Driver:
     def _on_driver_message(self, peer: NodeId, message: DriverMessage) -> None:
         """Handle a message that the algorithm never sees."""
         if isinstance(message, Datagrams):
-            self.datagrams.on_datagrams(peer, message, self.clock())
+            self.peers.datagrams.on_datagrams(peer, message, self.clock())
         else:
             self.is_routine = False
             if isinstance(message, StateRequest | StateChunk):
-                self.state_copies.on_message(peer, message)
+                self.peers.transfers.on_message(peer, message)
             else:
                 self.corruption.on_message(peer, message)
         self._pump(tick=self.corruption.copy is not None)
 
     def send_datagram(self, data: bytes, to: NodeId) -> None:
         """Send data to another member, or to all others if ``to`` is "" (``_driver.datagrams``)."""
-        self.datagrams.send(data, to, self.clock())
+        self.peers.datagrams.send(data, to, self.clock())
         self._pump()
 
     def _answer_duplicates(self, peer: NodeId, message: Forward) -> Forward:
@@ -580,7 +515,7 @@ class Driver:
 
     def _drop(self, peer: NodeId, error: RaftError) -> None:
         self.is_routine = False
-        if self.dropped.drop(peer, error) and not self._pumping:
+        if self.peers.dropped.drop(peer, error) and not self._pumping:
             self._pumped()
 
     def on_superseded(self) -> None:
@@ -590,8 +525,8 @@ class Driver:
         raft = self.raft
         # If this write fails, only a peer can stop the next start.
         incarnation = replace(own_incarnation(raft), superseded=True)
-        self._journal.write_incarnation(raft.term, raft.voted_for, incarnation)
-        self.queue.on_superseded()
+        self.journal.write_incarnation(raft.term, raft.voted_for, incarnation)
+        self.requests.queue.on_superseded()
         error = Superseded()
         _log.error("member %s: %s", raft.node_id, error)
         self.halt(error)
@@ -602,18 +537,10 @@ class Driver:
         """Add an input and run the pump."""
         if self.error is None:
             if isinstance(item, PeersChanged):
-                self.dropped.peers_changed(item.connected)
-                self.peer_headers.peers_changed(item.connected)
-                self.datagrams.peers_changed(item.connected)
-                self.state_copies.peers_changed(item.connected)
+                self.peers.on_connected(item.connected)
                 self.corruption.on_change(self.clock())
             self._inbox.append(item)
             self._pump()
-
-    def observe_needed_peers(self, callback: Callable[["NeededPeers"], None]) -> None:
-        """Call ``callback`` now, and whenever the set of peers that this member needs changes."""
-        self._on_needed_peers = callback
-        self._update_needed_peers()
 
     def tick(self) -> None:
         """Run the pump. Call this at ``deadline``; earlier calls are harmless."""
@@ -635,15 +562,9 @@ class Driver:
         self.error_type = type(error).__name__
         self.deadline = inf
         self._inbox.clear()
-        self._outbox.waiting_for_disk.clear()
-        # Two exceptions: another app's cluster has ignored them, and tests must see nondeterminism.
-        pending = (
-            type(error) if isinstance(error, WrongApp | NondeterminismError) else OutcomeUnknown
-        )
-        self._proposals.fail_all(lambda: pending(*error.args))
-        self.operations.fail_all(lambda: pending(*error.args))
-        self._reads.fail_all(lambda: type(error)(*error.args))
-        self.state_copies.give_up()
+        self.peers.outbox.waiting_for_disk.clear()
+        self.requests.fail_all(error)
+        self.peers.transfers.give_up()
         if not self._pumping:
             self._pumped()
 
@@ -692,12 +613,12 @@ class Driver:
     def _needs_attention(self) -> bool:
         """Whether an unusual condition persists that every step must check."""
         return bool(
-            self._asked_leader is None
+            self.requests.asked_leader is None
             or self.health.blocked is not None
-            or self.raft.wants_snapshot
+            or self.journal.compaction.is_requested
             or self.raft.configuration_index != self.audit.index
             or self.corruption.copy is not None
-            or self.peer_headers.other_clusters
+            or self.peers.headers.other_clusters
         )
 
     def _run_steps(self, *, tick: bool) -> None:
@@ -706,12 +627,12 @@ class Driver:
             self.is_routine = False
             self._timers.run(now, self._enqueue)
             now = self._now = max(now, self.raft.now)  # A digest may have kept this member busy.
-        proposals = self._proposals
+        proposals = self.requests.proposals
         steps = 0
         while self.error is None:  # A callback may halt the member.
             inputs = self._inbox
-            if self._reads.is_ready:
-                inputs.append(self._reads.take(now))
+            if self.requests.reads.is_ready:
+                inputs.append(self.requests.reads.take(now))
             if proposals.waiting and proposals.is_ready():
                 inputs.append(proposals.take(now, self.machine.sessions.command_count))
             if not inputs and (steps or not tick):
@@ -726,84 +647,28 @@ class Driver:
             self._step(inputs, now)
 
     def _step(self, inputs: list[Input], now: float) -> None:
+        throttle = self.requests.throttle
         # A member that applies nothing would never open the window again.
-        if self.throttle.window and self.raft.leader and self.health.blocked is None:
-            inputs = self.throttle.admit(inputs, now)
+        if throttle.window and self.raft.leader and self.health.blocked is None:
+            inputs = throttle.admit(inputs, now)
             if self.error is not None:
                 return  # Rejections run callbacks too.
-        if self._unreported_write:
-            inputs.insert(0, Persisted(self._unreported_write))
-            self._unreported_write = 0
+        if write := self.journal.unreported_write:
+            inputs.insert(0, Persisted(write))
+            self.journal.unreported_write = 0
         out = self.raft.step(now, inputs, self._log_clock.stamp(now))
         self.deadline = out.deadline
         if self.raft.is_routine and self.is_routine:
-            self._carry_out(out)
+            self._execute(out)
         else:
-            self._carry_out_changes(out)
-            if type(out.write) is Checkpoint:  # Encoding it can take as long as the snapshot.
-                self._keep_alive()
+            self._execute_with_changes(out)
 
-    def _on_rejected(self, answers: list[Answer]) -> None:
-        self._proposals.on_answers(answers)
-        self.clients.on_answers(answers)
-
-    def _carry_out_changes(self, out: Output) -> None:
-        """Execute the output of a step in which anything may have changed."""
-        raft = self.raft
-        self.is_routine = False
-        earlier, self._asked_leader = self._asked_leader, (raft.leader, raft.term)
-        has_new_leader = earlier != self._asked_leader
-        if self.peer_headers.update():
-            self._outbox.header = self.peer_headers.encoded
-            self.peer_headers.greet_all()
-        self._update_needed_peers()
-        if self.peer_headers.other_clusters:
-            self.peer_headers.greet_other_clusters(self._now)
-        if raft.configuration_index != self.audit.index:
-            self.audit.update()
-        self._carry_out(out)
-        if self.error is None and self.corruption.repair():
-            self._log_clock.on_applied(self._now)
-            self._take_snapshot(is_repaired=True)
-        if self.error is None and raft.wants_snapshot:
-            self._take_snapshot()
-        self.quota.check()
-        if out.replies:
-            self._inbox += self.operations.on_replies(out.replies, self.clock())
-        for peer, message in out.incompatible:
-            self.dropped.add_incompatible(peer, message)
-        if has_new_leader:
-            self._ask_new_leader()
-        if self.health.blocked is not None:
-            self._fail_stuck_proposals(self.health.blocked.message)
-        if raft.removed:
-            self._halt_removed()
-
-    def _update_needed_peers(self) -> None:
-        if self._on_needed_peers is not None:
-            needed = needed_peers(self.raft)
-            if needed != self._needed_peers:
-                self._needed_peers = needed
-                self._on_needed_peers(needed)
-
-    def _ask_new_leader(self) -> None:
-        """Retry all pending requests, because the previous leader may not have answered them."""
-        leader = self.raft.leader
-        if self.error is not None or leader is None:
-            return
-        self._proposals.leader = self._reads.leader = leader
-        if len(self._proposals):
-            self._inbox.extend(self._proposals.retry_all(self.clock()))
-        if len(self.operations):
-            self._inbox.extend(self.operations.on_leader(leader, self.clock()))
-        self._reads.retry_all()
-        self._inbox.extend(self.queue.retry(self.clock(), self.raft))
-
-    def _carry_out(self, out: Output) -> None:
+    def _execute(self, out: Output) -> None:
+        """Send, store, apply and answer."""
         if out.sends:
-            self._outbox.send_when_durable(out.sends)
+            self.peers.outbox.send_when_durable(out.sends)
         if (write := out.write) is not None:
-            self._journal.write(write, partial(self._on_written, write))
+            self.journal.write(write, partial(self._on_written, write))
             if self.error is not None:
                 if write.id == 1:  # The first step replays the journal, to make the state readable.
                     self._apply(out)
@@ -811,12 +676,45 @@ class Driver:
         if out.apply or out.install is not None:
             self._apply(out)
         if out.answers:
-            self._proposals.on_answers(out.answers)
-            self.clients.on_answers(out.answers)
+            self.requests.on_answers(out.answers)
         if out.reads:
-            self._reads.on_ready(out.reads)
-        if self.queue.commands:
-            self._inbox += self.queue.take(self._now, self.raft)
+            self.requests.reads.on_ready(out.reads)
+        if self.requests.queue.commands:
+            self._inbox += self.requests.queue.take(self._now, self.raft)
+
+    def _execute_with_changes(self, out: Output) -> None:
+        """Execute the output of a step in which anything may have changed."""
+        raft = self.raft
+        self.is_routine = False
+        has_new_leader = self.requests.note_leader()
+        self.peers.announce_changes(self._now)
+        if raft.configuration_index != self.audit.index:
+            self.audit.update()
+        self.journal.compaction.is_requested |= out.wants_snapshot
+
+        self._execute(out)
+
+        if self.error is None and self.corruption.repair():
+            self._log_clock.on_applied(self._now)
+            self._take_snapshot(is_repaired=True)
+        if self.error is None and self.journal.compaction.is_requested:
+            self._take_snapshot()
+        self.quota.check()
+        if out.replies:
+            self._inbox += self.requests.operations.on_replies(out.replies, self.clock())
+        for peer, message in out.incompatible:
+            self.peers.dropped.add_incompatible(peer, message)
+        if has_new_leader and self.error is None and raft.leader is not None:
+            retries = self.requests.retry_all(raft.leader, self.clock())
+            self._inbox += retries
+        if self.health.blocked is not None:
+            self._fail_stuck_proposals(self.health.blocked.message)
+        if raft.removed:
+            self._halt_removed()
+        if type(out.write) is Checkpoint:  # Encoding it can take as long as the snapshot.
+            self._keep_alive()
+
+    # --- applying and storing ------------------------------------------------------------------
 
     def _apply(self, out: Output) -> None:
         programs = self.machine.programs
@@ -836,7 +734,8 @@ class Driver:
             self._on_state_failed(self.health.blocked.message)
         self._log_clock.on_applied(self._now)
         corruption.on_change(self._now)
-        is_due = self.raft.wants_snapshot or self._compaction.is_due(self.raft.applied_index)
+        compaction = self.journal.compaction
+        is_due = compaction.is_requested or compaction.is_due(self.raft.applied_index)
         if is_due and self.error is None:
             self._take_snapshot()
         if programs.active.sized is not None:
@@ -845,10 +744,10 @@ class Driver:
     def _keep_alive(self) -> None:
         if self.error is not None:  # The state of a stopped member can still be checked or copied.
             return
-        self.machine.hooks.applying[1] += 1
+        self.machine.observers.applying[1] += 1
         now = self.clock()
-        if now >= self.raft.now + self._config.heartbeat_interval:
-            self._outbox.send_when_durable(busy.keep_alive(self.raft, now))
+        if now >= self.raft.now + self.raft.config.heartbeat_interval:
+            self.peers.outbox.send_when_durable(busy.keep_alive(self.raft, now))
 
     def _apply_until_digest(self, out: Output) -> Sequence[Entry]:
         """Apply up to the entry whose digest is needed, and return the rest."""
@@ -870,17 +769,17 @@ class Driver:
             self.raft.node_id,
             error,
         )
-        self._reads.fail_all(lambda: StateFailed(error))
+        self.requests.reads.fail_all(lambda: StateFailed(error))
         # The leader must now send the results of pending proposals.
-        self._asked_leader = None
+        self.requests.asked_leader = None
         self.is_routine = False
 
     def _fail_stuck_proposals(self, error: str) -> None:
         """If no voter can apply the log, there will be no leader until an operator intervenes."""
         raft = self.raft
-        if len(self._proposals) and outdated_members(raft) >= raft.configuration.all_voters:
+        if len(self.requests.proposals) and outdated_members(raft) >= raft.configuration.all_voters:
             reason = f"no member can apply the log, so this command may be applied later: {error}"
-            self._proposals.fail_all(lambda: OutcomeUnknown(reason))
+            self.requests.proposals.fail_all(lambda: OutcomeUnknown(reason))
 
     def _on_written(self, write: Write | Checkpoint | None, error: Exception | None) -> None:
         if self.error is not None:
@@ -892,31 +791,32 @@ class Driver:
         if write is None:  # A digest, which nothing waits for.
             return
         if type(write) is Checkpoint:
-            self.durable_snapshot_index = write.snapshot.index
-        self._outbox.durable_write = write.id
-        if self._outbox.waiting_for_disk:
-            self._outbox.send_waiting()
+            self.journal.durable_snapshot_index = write.snapshot.index
+        self.peers.outbox.durable_write = write.id
+        if self.peers.outbox.waiting_for_disk:
+            self.peers.outbox.send_waiting()
         if self.raft.awaits_write():
-            self._unreported_write = 0
+            self.journal.unreported_write = 0
             self._inbox.append(Persisted(write.id))
             self._pump()
         else:
-            self._unreported_write = write.id
+            self.journal.unreported_write = write.id
 
     def _take_snapshot(self, *, is_repaired: bool = False) -> None:
         """Pass the algorithm a snapshot of the state at its applied index."""
-        self.raft.wants_snapshot = False
+        compaction = self.journal.compaction
+        compaction.is_requested = False
         if self.health.error or self.corruption.refusal:
             return  # The state may be wrong, so it must not replace the log.
         index = self.raft.applied_index
-        if index <= self._compaction.snapshot_index and not is_repaired:
+        if index <= compaction.snapshot_index and not is_repaired:
             return  # The journal has this snapshot, or the storage is writing it.
         started = self.clock()
-        is_slow = self._compaction.is_slow
-        data = self._compaction.take_snapshot(self.machine)
+        is_slow = compaction.is_slow
+        data = compaction.take_snapshot(self.machine)
         self._keep_alive()
-        seconds = self._compaction.snapshot_seconds = self.clock() - started
-        if seconds > self._config.election_timeout / 2:
+        seconds = compaction.snapshot_seconds = self.clock() - started
+        if seconds > self.raft.config.election_timeout / 2:
             _log.warning(
                 "member %s was blocked for %.1f s while taking a snapshot, which delays "
                 "its clients: make the state smaller",
@@ -924,7 +824,7 @@ class Driver:
                 seconds,
             )
         if isinstance(data, str):
-            self._compaction.error = None if self.machine.unstorable else data
+            compaction.error = None if self.machine.unstorable else data
             _log.error("member %s cannot compact its log: %s", self.raft.node_id, data)
         else:
             self._inbox.append(SnapshotTaken(index, data, keeps_trailing=not is_slow))
@@ -939,44 +839,7 @@ def _check_client_batch(proposed: Proposed) -> None:
         batch = decode_session_commands(proposed.data)
     except UnsupportedVersion:
         return  # The caller rejects it for that reason.
-    if batch.sender:
+    if batch.sender or batch.is_owner:
         raise MalformedMessage("a client that is not a member cannot name a sender")
     if not batch.commands:  # It could fire timers early.
         raise MalformedMessage("a client's batch must have a command")
-
-
-# --- the peers that a member needs ----------------------------------------------------------------
-
-
-SMALL_CLUSTER: Final = 8
-"""Clusters of up to this many members are fully connected."""
-
-
-class NeededPeers(NamedTuple):
-    """The arguments of ``SelectiveTransport.choose_peers``."""
-
-    needed: frozenset[NodeId] | None
-    accept_others: bool
-
-
-def needed_peers(raft: RaftState) -> NeededPeers:
-    """Return the peers that this member needs connections to.
-
-    - A leader needs all members, and so does a voter, which may become leader at any time.
-    - A learner needs the voters. Without a leader it also accepts others, because there may be new
-      voters that it does not know.
-    - A new member does not know the voters, and waits for them to connect.
-    - A small cluster is fully connected, so that promoting a learner needs no new connection.
-
-    A member that reaches none of the peers it needs connects to all, as
-    ``interfaces.SelectiveTransport`` requires.
-    """
-    configuration = raft.configuration
-    if not configuration.members:
-        return NeededPeers(frozenset(), accept_others=True)
-    needs_all = raft.node_id in configuration.all_voters or raft.leadership is not None
-    if needs_all or len(configuration.members) <= SMALL_CLUSTER:
-        return NeededPeers(None, accept_others=True)
-    if raft.leader is None:
-        return NeededPeers(configuration.all_voters, accept_others=True)
-    return NeededPeers(configuration.all_voters | {raft.leader}, accept_others=False)

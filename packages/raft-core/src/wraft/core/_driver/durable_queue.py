@@ -10,9 +10,9 @@ A command is persisted when it is added, and removed once this member has applie
   last records cannot cause a number to be reused for another command.
 - **A restart or a snapshot** can hide a batch's result, so the result is looked up in this member's
   own sessions. A command completes as soon as the state includes it, even without a leader;
-  otherwise a page would show it twice. If the session has expired, it is impossible to tell whether
+  otherwise a host would show it twice. If the session has expired, it is impossible to tell whether
   it was applied, and the caller must decide (``OutcomeUnknown``).
-- **An update** converts a command (``_state_machine.conversion``) or drops it, in which case it is
+- **An update** converts a command (``_release.conversion``) or drops it, in which case it is
   refused unless already applied. One that is too new for the cluster waits, as do those behind it.
 - **Without a majority**, nothing is proposed, because a member must first have applied an entry
   from its leader's term. A command that waited for a year thus gets a fresh ``proposed_at`` and
@@ -34,21 +34,20 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
+from wraft.core._commands import Outcome, command_failure, encode_failure
 from wraft.core._config import MAX_PENDING, Config
 from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.raft import Raft
 from wraft.core._driver.health import StateHealth, active_version
 from wraft.core._driver.proposals import max_batch_bytes, require_proposable
 from wraft.core._driver.timer_queue import Timed
-from wraft.core._state_machine.failures import command_failure, encode_failure
-from wraft.core._state_machine.sessions import (
+from wraft.core._state_machine import (
     COMMAND_OVERHEAD,
-    Outcome,
     SessionCommands,
     Sessions,
+    StateMachine,
     encode_session_commands,
 )
-from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._types import RequestId
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core._wire.messages import APPLIED, EXPIRED, FAILED
@@ -81,6 +80,7 @@ class _Record(Struct, frozen=True, array_like=True):
     refusal: Outcome | None = None
     sender: str = ""
     """As in ``SessionCommands``; "" for the member that proposes it."""
+    is_owner: bool = False
 
 
 _encode: Final = msgspec.msgpack.Encoder().encode
@@ -160,8 +160,9 @@ class DurableQueue(Timed):
         self._in_flight: dict[RequestId, QueuedCommand] = {}
         """Its commands that have no result yet."""
         self._load()
-        # A tab that thaws after another has taken over may still delete commands that it has
-        # applied. Incarnations never reuse keys, so that this cannot hit a newer command.
+        # A frozen incarnation that thaws after another has taken over may still delete commands
+        # that it has applied. Incarnations never reuse keys, so that this cannot hit a newer
+        # command.
         self._next_key += first % 2**32
 
     def _load(self) -> None:
@@ -190,7 +191,9 @@ class DurableQueue(Timed):
 
     # --- commands ------------------------------------------------------------------------------
 
-    def add(self, command: Any, done: Done | None, sender: str = "") -> QueuedCommand:
+    def add(
+        self, command: Any, done: Done | None, sender: str = "", *, is_owner: bool = False
+    ) -> QueuedCommand:
         """Store a command, for ``take`` to propose.
 
         :param sender: the sender, if it is not this member
@@ -198,7 +201,9 @@ class DurableQueue(Timed):
         """
         data = self._machine.codec.encode_command(command)
         version = self._version_for(data)
-        record = _Record(self._client, self._next_sequence, data, version, sender=sender)
+        record = _Record(
+            self._client, self._next_sequence, data, version, sender=sender, is_owner=is_owner
+        )
         require_proposable(data, sender or self._sender)
         if len(self.commands) >= MAX_PENDING:
             raise Overloaded("queued commands", MAX_PENDING)
@@ -226,7 +231,7 @@ class DurableQueue(Timed):
             return []
         active = active_version(self._machine, self._health)
         is_ahead = active < self._own.version
-        if is_ahead and self._config.is_page:
+        if is_ahead and self._config.switch_immediately:
             return []  # This member's code has shown the commands, and is about to take over.
         while self._proposed is None and _is_current(raft) and (batch := self._next_batch()):
             if batch[0].record.version > active:
@@ -282,7 +287,7 @@ class DurableQueue(Timed):
         """Prefer the cluster's version, in which a command need not wait for a switch."""
         converter = self._own.converter
         active = active_version(self._machine, self._health)
-        is_waiting = active < converter.version and not self._config.is_page
+        is_waiting = active < converter.version and not self._config.switch_immediately
         if not is_waiting or not converter.are_unchanged_since(active, [command]):
             return converter.version
         # After a rollback, it must not overtake a command that the earlier program cannot read.
@@ -411,13 +416,7 @@ def _is_current(raft: Raft) -> bool:
 
 def _is_next(record: _Record, first: _Record, count: int) -> bool:
     """Whether ``record`` continues the batch of ``count`` commands that starts with ``first``."""
-    return (record.client, record.sequence, record.proposed_at, record.sender, record.version) == (
-        first.client,
-        first.sequence + count,
-        first.proposed_at,
-        first.sender,
-        first.version,
-    )
+    return record == replace(first, sequence=first.sequence + count, command=record.command)
 
 
 def _session_commands(batch: Sequence[QueuedCommand], sender: str) -> SessionCommands:
@@ -433,6 +432,7 @@ def _session_commands(batch: Sequence[QueuedCommand], sender: str) -> SessionCom
         first.proposed_at or 0,
         sender,
         first.version,
+        is_owner=first.is_owner,
     )
 
 

@@ -2,7 +2,7 @@
 
 from msgspec import Struct
 
-from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._state_machine import StateMachine
 from wraft.core._types import Index
 
 

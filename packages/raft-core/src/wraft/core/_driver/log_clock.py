@@ -21,9 +21,7 @@ from wraft.core._consensus.raft import Raft
 from wraft.core._driver.countdowns import MAX_EXPIRED, Countdowns
 from wraft.core._driver.health import StateHealth
 from wraft.core._driver.timer_queue import Timed
-from wraft.core._state_machine.sessions import encode_timer_entry
-from wraft.core._state_machine.state_machine import StateMachine
-from wraft.core._state_machine.timeline import TIMER_INTERVAL
+from wraft.core._state_machine import TIMER_INTERVAL, StateMachine, encode_timer_entry
 from wraft.core._types import LEADER, MAX_TIME, Time
 
 _RATE: Final = 0.999

@@ -12,14 +12,14 @@ from typing import Final, TypeAlias
 
 from msgspec import Struct
 
+from wraft.core._commands import Outcome
 from wraft.core._config import MAX_PENDING, MAX_PROPOSAL_BYTES, MAX_UNCOMMITTED_BYTES, Config
 from wraft.core._consensus.effects import Proposed
 from wraft.core._driver.timer_queue import Timed
-from wraft.core._state_machine.conversion import Converter
-from wraft.core._state_machine.sessions import (
+from wraft.core._release import Converter
+from wraft.core._state_machine import (
     COMMAND_OVERHEAD,
     SESSION_OVERHEAD,
-    Outcome,
     SessionCommands,
     decode_session_commands,
     encode_session_commands,
@@ -375,12 +375,16 @@ class Proposals(Timed):
         for held in self._take_held(lambda held: held.expires <= now):
             reason = (
                 f"the command is not applied: it needs release {self._converter.version}, and the "
-                f"cluster still uses release {self._version}. Update the members that "
-                "`wraft status` names, and try again"
+                f"cluster still uses release {self._version}. Update the members whose "
+                "status shows an earlier release, and try again"
             )
             held.fail(NoLeader(_NO_LEADER if self.leader is None else reason, self.leader))
 
     # --- results -------------------------------------------------------------------------------
+
+    def on_unsent(self, batch: Proposed) -> None:
+        """Note that this attempt was not sent, because no leader is known."""
+        self.on_answers([Answer(batch.request, NOT_LEADER)])
 
     def on_answers(self, answers: Sequence[Answer]) -> None:
         """Handle the algorithm's answers.

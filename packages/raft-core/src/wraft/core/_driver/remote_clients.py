@@ -10,8 +10,8 @@ from typing import Protocol
 
 from msgspec import Struct
 
+from wraft.core._commands import Outcome
 from wraft.core._consensus.effects import Proposed
-from wraft.core._state_machine.sessions import Outcome
 from wraft.core._types import RequestId
 from wraft.core._wire.messages import APPLIED, FAILED, Answer
 

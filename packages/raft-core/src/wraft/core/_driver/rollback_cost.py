@@ -4,7 +4,7 @@ import logging
 from collections.abc import Callable
 from typing import Final
 
-from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._state_machine import StateMachine
 
 _log = logging.getLogger("wraft.core")
 

@@ -18,7 +18,7 @@ from msgspec import Struct
 from wraft.core._config import MAX_PENDING, MAX_UNCOMMITTED_BYTES
 from wraft.core._consensus.effects import Input, Proposed
 from wraft.core._driver.timer_queue import Timed
-from wraft.core._state_machine.sessions import decode_session_commands
+from wraft.core._state_machine import decode_session_commands
 from wraft.core._types import RequestId
 from wraft.core._wire.messages import OVERLOADED, Answer
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterable, Mapping
 from math import inf
+from typing import TypeAlias
 
 from wraft.core._consensus.effects import Input
 
@@ -25,13 +26,14 @@ class Timed:
             self.wake_at(deadline)
 
 
+Timers: TypeAlias = Mapping[Timed, Callable[[float], Iterable[Input] | None]]
+"""Each part's callback, which takes the time and may return inputs for the next step."""
+
+
 class TimerQueue:
-    """Calls each part at its deadline.
+    """Calls each part at its deadline."""
 
-    :param parts: each part's callback, which takes the time and may return inputs for the next step
-    """
-
-    def __init__(self, parts: Mapping[Timed, Callable[[float], Iterable[Input] | None]]) -> None:
+    def __init__(self, parts: Timers) -> None:
         self.deadline = min(part.deadline for part in parts)
         """Call ``run`` no later than this."""
         self._parts = parts

@@ -19,13 +19,10 @@ from wraft.core._consensus.configuration import (
 from wraft.core._consensus.log import Restored, Snapshot
 from wraft.core._consensus.membership.other_clusters import are_other_apps, wrong_app, wrong_mode
 from wraft.core._journal.startup import append_and_wait, latest_configuration
-from wraft.core._state_machine.releases import releases_of
-from wraft.core._state_machine.sessions import decode_session_commands
-from wraft.core._state_machine.state_machine import StateMachine
-from wraft.core._state_machine.stored import SchemaMismatch
-from wraft.core._state_machine.timeline import Timer
-from wraft.core._state_machine.validation import check_state
+from wraft.core._release import check_state, releases_of
+from wraft.core._state_machine import StateMachine, Timer, decode_session_commands
 from wraft.core._types import COMMAND, CONFIGURATION, DRAFT, Entry
+from wraft.core._values import SchemaMismatch
 from wraft.core._wire.records import Step, encode_record
 from wraft.core.errors import OperationRefused, UnsupportedVersion, WrongApp
 from wraft.core.interfaces import State, Storage

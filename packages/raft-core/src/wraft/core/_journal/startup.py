@@ -27,8 +27,7 @@ from wraft.core._journal.records import (
     restore,
     synced_record,
 )
-from wraft.core._state_machine.state_machine import StateMachine
-from wraft.core._state_machine.timeline import Contents
+from wraft.core._state_machine import Contents, StateMachine
 from wraft.core._types import CLOSED, CONFIGURATION, DRAFT, NodeId, Release
 from wraft.core._wire.records import Incarnation
 from wraft.core.errors import InvalidConfig, StorageFailed, Superseded

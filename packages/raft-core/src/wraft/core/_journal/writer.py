@@ -13,9 +13,9 @@ from wraft.core._config import SNAPSHOT_BYTES, TRAILING_BYTES, Config
 from wraft.core._consensus.effects import Checkpoint, Write
 from wraft.core._consensus.log import Restored
 from wraft.core._journal.records import checkpoint_record, synced_record, write_record
-from wraft.core._state_machine.digest import Digest
-from wraft.core._state_machine.state_machine import StateMachine
-from wraft.core._types import Index, NodeId, Term
+from wraft.core._state_machine import StateMachine
+from wraft.core._types import Index, NodeId, Term, WriteId
+from wraft.core._values import Digest
 from wraft.core._wire.records import DigestRecord, Incarnation, encode_record
 from wraft.core.interfaces import BoundedStorage
 
@@ -38,6 +38,10 @@ class JournalWriter:
     def __init__(self, config: Config, restored: Restored, storage: LoadedStorage) -> None:
         limited = storage if isinstance(storage, BoundedStorage) else None
         self.compaction = Compaction(config, restored, limited)
+        self.durable_snapshot_index = self.compaction.snapshot_index
+        """The last entry in the latest snapshot that the storage has confirmed."""
+        self.unreported_write: WriteId = 0
+        """A durable write that nothing is waiting for, which the next step will report."""
         self._node_id = restored.node_id
         self._sequence = restored.sequence
         self._storage = storage
@@ -124,6 +128,8 @@ class Compaction:
         self._checked_at = 0
         self._postponed_at = 0
         """The journal's size at the latest attempt to take a snapshot, or 0."""
+        self.is_requested = False
+        """Whether an operator or the algorithm wants a snapshot, even if none is due."""
         self.is_slow = False
         """Whether the entries since the latest snapshot would make a replay too slow."""
         self.snapshot_seconds = 0.0

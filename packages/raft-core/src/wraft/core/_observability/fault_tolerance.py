@@ -6,7 +6,7 @@ from enum import StrEnum
 from itertools import filterfalse
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from wraft.core._config import PROCESS
+from wraft.core._config import STABLE
 from wraft.core._types import is_keeper
 
 if TYPE_CHECKING:
@@ -78,16 +78,16 @@ def _describe_growing_cluster(status: Status) -> FaultTolerance:
         | set(status.configuration.tombstones)
     )
     members = {status.node_id, *filterfalse(is_keeper, status.connected)} - non_members
-    windows = {
-        node for node in members if status.peers.voter_priorities.get(node, PROCESS) < PROCESS
+    transient = {
+        node for node in members if status.peers.voter_priorities.get(node, STABLE) < STABLE
     }
     present = len(members)
     target = status.configuration.target_size
     here = f"{min(present, target)} of {target} members here"
-    if windows and windows != members:
+    if transient and transient != members:
         message = (
-            f"Only processes vote, and {len(members - windows)} of {target} "
-            f"{'is' if len(members - windows) == 1 else 'are'} here."
+            f"Only members that keep running vote, and {len(members - transient)} of {target} "
+            f"{'is' if len(members - transient) == 1 else 'are'} here."
         )
     elif present < target:
         message = f"{here}: waiting for {_count(target - present)} more."

@@ -8,7 +8,7 @@ from wraft.core._checks import check_type
 from wraft.core._consensus.extensions.lagging import lagging_members
 from wraft.core._consensus.extensions.releases import outdated_members
 from wraft.core._driver.driver import Driver
-from wraft.core._state_machine.hooks import Hooks
+from wraft.core._state_machine import Observers
 from wraft.core._types import Index, NodeId
 from wraft.core.events import Changes, Event
 from wraft.core.status import Status, status_of_member
@@ -25,15 +25,16 @@ class Notifications:
     observer are logged.
     """
 
-    def __init__(self, hooks: Hooks) -> None:
+    def __init__(self, observers: Observers) -> None:
         self.is_active = False
         """Whether to call ``notify`` after each run of the pump."""
-        self._hooks = hooks
-        self._applied: Observers[[Any, Any]] = Observers()
-        self._state: Observers[[]] = Observers()
-        self._status: Observers[[Status]] = Observers()
-        self._events: Observers[[Event]] = Observers()
-        self._messages: Observers[[NodeId, bytes]] = Observers()
+        self._observers = observers
+        self._applied: Callbacks[[Any, Any]] = Callbacks()
+        self._state: Callbacks[[]] = Callbacks()
+        self._status: Callbacks[[Status]] = Callbacks()
+        self._events: Callbacks[[Event]] = Callbacks()
+        self._messages: Callbacks[[NodeId, bytes]] = Callbacks()
+        self.on_datagram = self._messages.call
         self._changes: Changes | None = None
         self._applied_index: Index = 0
         self._repairs = 0
@@ -44,10 +45,9 @@ class Notifications:
     def start(self, driver: Driver) -> None:
         """Attach to a starting member. Events describe changes from this point on."""
         self._changes = Changes(driver)
-        driver.datagrams.on_datagram = self._messages.call
 
     def observe_applied(self, callback: Callable[[Any, Any], None]) -> Callable[[], None]:
-        self._hooks.on_applied = self._applied.call
+        self._observers.on_applied = self._applied.call
         return self._applied.add(callback)
 
     def observe_state(self, callback: Callable[[], None]) -> Callable[[], None]:
@@ -79,11 +79,11 @@ class Notifications:
         if self._applied_index != driver.raft.applied_index:
             self._applied_index = driver.raft.applied_index
             self._state.call()
-        if not driver.is_routine or driver.dropped.count != self._dropped:
+        if not driver.is_routine or driver.peers.dropped.count != self._dropped:
             self._notify_changes(driver)
 
     def _notify_changes(self, driver: Driver) -> None:
-        self._dropped = driver.dropped.count
+        self._dropped = driver.peers.dropped.count
         if self._repairs != driver.corruption.repairs:
             self._repairs = driver.corruption.repairs
             self._state.call()
@@ -103,8 +103,8 @@ class Notifications:
             driver.audit.configuration.metadata,
             raft.connected,
             driver.error,
-            tuple(driver.dropped.incompatible),
-            tuple(driver.peer_headers.other_clusters),
+            tuple(driver.peers.dropped.incompatible),
+            tuple(driver.peers.headers.other_clusters),
             driver.health.error,
             driver.machine.unstorable,
             driver.corruption.corrupt_members,
@@ -117,7 +117,7 @@ class Notifications:
             self._status.call(status_of_member(driver))
 
 
-class Observers(Generic[Arguments]):
+class Callbacks(Generic[Arguments]):
     """A list of callbacks, which is falsy when empty. Their exceptions are logged."""
 
     def __init__(self) -> None:

@@ -1,4 +1,41 @@
-"""The user's state: commands are applied in order, exactly once, and saved in snapshots.
+"""Applies the log's entries to the user's State, in order and exactly once.
 
-These modules are independent of the algorithm. They import `wire`, `interfaces` and `errors`.
+To follow an entry, read ``StateMachine.apply`` in ``state_machine``. It skips duplicates
+(``sessions``), and passes each new command to ``Program.apply`` in ``program``. The other modules
+matter only with timers (``timeline``), at the ``quota``, or during an update (``switching``).
+
+Nothing here knows the algorithm.
 """
+
+from wraft.core._state_machine.observers import Observers
+from wraft.core._state_machine.quota import Quota
+from wraft.core._state_machine.sessions import (
+    COMMAND_OVERHEAD,
+    MAX_RESULT_BYTES,
+    SESSION_OVERHEAD,
+    SessionCommands,
+    Sessions,
+    decode_session_commands,
+    encode_session_commands,
+    encode_timer_entry,
+)
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._state_machine.timeline import TIMER_INTERVAL, Contents, Timeline, Timer
+
+__all__ = [
+    "COMMAND_OVERHEAD",
+    "MAX_RESULT_BYTES",
+    "SESSION_OVERHEAD",
+    "TIMER_INTERVAL",
+    "Contents",
+    "Observers",
+    "Quota",
+    "SessionCommands",
+    "Sessions",
+    "StateMachine",
+    "Timeline",
+    "Timer",
+    "decode_session_commands",
+    "encode_session_commands",
+    "encode_timer_entry",
+]

@@ -14,44 +14,51 @@ from typing import Any, Final
 
 import msgspec
 
-from wraft.core._context import Context
-from wraft.core._pace import long_step
-from wraft.core._state_machine.codec import Codec
-from wraft.core._state_machine.conversion import Converter
-from wraft.core._state_machine.copying import copy_of
-from wraft.core._state_machine.equality import compare_alike
-from wraft.core._state_machine.failures import (
+from wraft.core._commands import (
+    Codec,
+    Outcome,
     clear_locals,
     encode_lost_result,
     message_of,
-)
-from wraft.core._state_machine.hooks import Hooks
-from wraft.core._state_machine.introspection import (
-    serializer_of,
     wants_rollback,
-    with_version,
 )
-from wraft.core._state_machine.mirror import Mirror
-from wraft.core._state_machine.releases import stored_version
-from wraft.core._state_machine.repair import copy_graph
-from wraft.core._state_machine.rollback import RedoLog, SpareCopy
-from wraft.core._state_machine.sessions import (
-    MAX_RESULT_BYTES,
-    Outcome,
+from wraft.core._context import Context
+from wraft.core._pace import long_step
+from wraft.core._protection import (
+    Apply,
+    Mirror,
+    RedoLog,
+    SharedObject,
+    Sharing,
+    SpareCopy,
+    Wrapper,
+    unwrapped,
 )
-from wraft.core._state_machine.sharing import Apply, SharedObject, Sharing, Wrapper, unwrapped
-from wraft.core._state_machine.stored import StateDecoder
+from wraft.core._release import Converter, stored_version
+from wraft.core._state_machine.observers import Observers
+from wraft.core._state_machine.sessions import MAX_RESULT_BYTES
 from wraft.core._state_machine.timeline import Timeline, Timer
-from wraft.core._state_machine.unstorable import Origins, from_stored, to_stored, unencodable_field
-from wraft.core._state_machine.values import ValueChanged
 from wraft.core._types import Release
+from wraft.core._values.coercions import ValueChanged
+from wraft.core._values.copying import copy_of
+from wraft.core._values.equality import compare_alike
+from wraft.core._values.repair import copy_graph
+from wraft.core._values.schema import StateDecoder
+from wraft.core._values.serializer import serializer_of, with_version
+from wraft.core._values.unstorable import Origins, from_stored, to_stored, unencodable_field
 from wraft.core._wire.messages import APPLIED, FAILED
 from wraft.core.errors import (
     InvalidState,
     StateFailed,
     UnsupportedVersion,
 )
-from wraft.core.interfaces import ComparedState, ForcedState, SizedState, SnapshotState, State
+from wraft.core.interfaces import (
+    ComparedState,
+    RecoveryAwareState,
+    SizedState,
+    SnapshotState,
+    State,
+)
 
 _log = logging.getLogger("wraft.core")
 _encode: Final = msgspec.msgpack.Encoder().encode
@@ -78,15 +85,15 @@ class Program:
         self,
         state: State,
         release: Release | None,
-        hooks: Hooks,
+        observers: Observers,
         *,
         shown: State | None = None,
         checks_restore: bool = False,
         is_draft: bool = False,
         wrap_repeats: Wrapper = unwrapped,
     ) -> None:
-        on_progress = hooks.report_progress
-        self._hooks = hooks
+        on_progress = observers.report_progress
+        self._observers = observers
         self.codec = Codec(state)
         self.state = state
         self.release = release
@@ -158,7 +165,7 @@ class Program:
             if self._rollback is not None:
                 clear_locals(failure)
                 try:
-                    self._hooks.run_rollback(self._rollback.roll_back)
+                    self._observers.run_rollback(self._rollback.roll_back)
                 except StateFailed as error:
                     raise RollbackFailed(error) from error.__cause__
             elif self.mirror is not None:
@@ -211,18 +218,18 @@ class Program:
             return _without_result(f"has {len(data)} bytes; the limit is {MAX_RESULT_BYTES}")
         return Outcome(APPLIED, data)
 
-    def on_forced(self, forced_at: int) -> None:
-        """Tell a ``ForcedState`` of a forced recovery.
+    def on_forced_recovery(self, forced_at: int) -> None:
+        """Tell a ``RecoveryAwareState`` of a forced recovery.
 
         :raises StateFailed: the State has raised an exception
         """
-        if not isinstance(self.state, ForcedState):
+        if not isinstance(self.state, RecoveryAwareState):
             return
-        call = partial(self.codec.run, self.state.on_forced, forced_at)
+        call = partial(self.codec.run, self.state.on_forced_recovery, forced_at)
         try:
             call()
         except Exception as error:
-            raise StateFailed(f"on_forced has raised {error!r}: correct it") from error
+            raise StateFailed(f"on_forced_recovery has raised {error!r}: correct it") from error
         if self._rollback is not None:
             self._rollback.record_change(call)
         self._on_replaced()

@@ -3,7 +3,7 @@
 from typing import Any
 
 from wraft.core._config import DEFAULT_QUOTA
-from wraft.core._state_machine.programs import Programs
+from wraft.core._state_machine.switching import Programs
 from wraft.core.errors import (
     QuotaExceeded,
 )

@@ -23,15 +23,16 @@ from typing import Final
 import msgspec
 from msgspec import Struct, field
 
-from wraft.core._state_machine.failures import (
+from wraft.core._commands import (
     ALREADY_ANSWERED,
+    Outcome,
     encode_failure,
     encode_lost_result,
     is_lost_result,
 )
 from wraft.core._types import Count, FirstNumber, Name
 from wraft.core._wire.decoding import MsgpackDecoder
-from wraft.core._wire.messages import EXPIRED, FAILED, AnswerStatus
+from wraft.core._wire.messages import EXPIRED, FAILED
 from wraft.core.errors import Refused, UnsupportedVersion
 
 # All members must apply the log identically, so an existing cluster cannot change these limits.
@@ -48,24 +49,21 @@ MAX_STORED_BYTES: Final = 256 * 1024
 MAX_OUTCOMES: Final = 65536
 """The number of outcomes beyond which sessions with more than an equal share are restarted."""
 
-SESSION_OVERHEAD: Final = 78
+SESSION_OVERHEAD: Final = 80
 """The bytes that an entry needs besides the command and sender, for client ids of up to 32
 chars."""
 
 COMMAND_OVERHEAD: Final = 5
 """The overhead in bytes of each additional command."""
 
-OWNER: Final = "owner:"
-"""The prefix of ``SessionCommands.sender`` that sets ``Context.is_owner``."""
 
-
-class SessionCommands(Struct, frozen=True, array_like=True, gc=False):
+class SessionCommands(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False):
     """The data of a COMMAND entry: commands that one client proposed together.
 
     ``first`` is the sequence number of the first command. The client has received the outcomes of
     all commands below ``first_pending``. ``proposed_at`` is how many commands had been applied when
     these were first proposed, and stays the same on a retry. ``sender`` is the id of the proposing
-    member or person, optionally prefixed with ``OWNER``, or "" for a client that is not a member.
+    member or person, or "" for a client that is not a member.
     ``version`` is the number of the release that the commands were written for (``conversion``).
     """
 
@@ -76,23 +74,14 @@ class SessionCommands(Struct, frozen=True, array_like=True, gc=False):
     proposed_at: Count = 0
     sender: Name = ""
     version: Count = 0
+    expired: tuple[Count, ...] = ()
+    """The ``call_later`` timers that fire. Only a leader's entry without commands has any."""
+    is_owner: bool = False
+    """See ``Context.is_owner``."""
 
     @property
     def sequences(self) -> range:
         return range(self.first, self.first + len(self.commands))
-
-
-class _TimerEntry(SessionCommands, frozen=True):
-    """An entry without commands. Only a leader can propose one."""
-
-    expired: tuple[Count, ...] = ()
-
-
-class Outcome(Struct, frozen=True, array_like=True, gc=False):
-    """APPLIED with the encoded result, FAILED with a message in UTF-8, or EXPIRED."""
-
-    status: AnswerStatus
-    data: bytes
 
 
 class ClientSession(Struct):
@@ -120,20 +109,11 @@ _EXPIRED: Final = Outcome(EXPIRED, b"the client's session has expired")
 
 _encode = msgspec.msgpack.Encoder().encode
 _decoder = MsgpackDecoder(SessionCommands)
-_timer_decoder = MsgpackDecoder(_TimerEntry)
 
 
 def encode_timer_entry(expired: Iterable[int] = ()) -> bytes:
     """Encode an entry that only advances the time, and fires these ``call_later`` timers."""
-    return _encode(_TimerEntry("", 0, 0, (), expired=tuple(expired)))
-
-
-def expired_timers_in(data: bytes) -> tuple[int, ...]:
-    """Return the timers that an entry without commands names. A malformed one names none."""
-    try:
-        return _timer_decoder.decode(data).expired
-    except msgspec.DecodeError:
-        return ()
+    return _encode(SessionCommands("", 0, 0, (), expired=tuple(expired)))
 
 
 def encode_session_commands(commands: SessionCommands) -> bytes:

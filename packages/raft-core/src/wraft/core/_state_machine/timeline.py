@@ -114,4 +114,4 @@ class Contents(NamedTuple):
     state: Any
     timeline: Timeline
     metadata: Mapping[str, bytes] = {}
-    """See ``Admin.metadata``. Pages list the people there whose ids a State stores."""
+    """See ``Admin.metadata``. A host may list the people there whose ids a State stores."""

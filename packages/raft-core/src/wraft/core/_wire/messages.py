@@ -392,7 +392,8 @@ class Greeting(Struct, frozen=True, array_like=True, tag=20, gc=False):
     commit_index: Index
 
 
-# --- application messages, which are not replicated (``_driver.datagrams``) -----------------------
+# --- application messages, which are not replicated (``_driver.datagrams``)
+# -----------------------
 
 
 MAX_DATAGRAM_BYTES: Final = 16 * 1024
@@ -418,7 +419,8 @@ class Datagrams(Struct, frozen=True, array_like=True, tag=21):
     datagrams: tuple[Datagram, ...]
 
 
-# --- copies of the state (``_driver.state_copies``) -----------------------------------------------
+# --- copies of the state (``_driver.state_transfer``)
+# -----------------------------------------------
 
 
 @final

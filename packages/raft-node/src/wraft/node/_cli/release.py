@@ -13,7 +13,6 @@ from wraft.core.unstable import (
     Mode,
     ReleaseError,
     importing_state,
-    module_of,
     release_state,
     releases_of,
     restore_releases,
@@ -44,8 +43,8 @@ def _check_nothing_private(kind: type) -> None:
     code = releases_of(kind).code
     if code is None or _is_ignored_by_git(kind.__module__):  # Then its releases are ignored, too.
         return
-    for file, text in code.files.items():
-        if text.strip() and _is_ignored_by_git(module_of(file)):
+    for file, module in code.modules().items():
+        if code.files[file].strip() and _is_ignored_by_git(module):
             raise ReleaseError(
                 f"The State imports {file}, which is git-ignored and must stay private. Move "
                 "what the State needs into a committed file, and pass secrets to a command instead"

@@ -8,7 +8,7 @@ from math import inf
 from typing import Final, TypeVar
 
 from wraft.core import Config, RaftError
-from wraft.core.unstable import NOT_LEADER, Answer, Converter, Outcome, Proposals, Proposed, resolve
+from wraft.core.unstable import Converter, Outcome, Proposals, Proposed, resolve
 from wraft.node._service.messages import Answers, Applied, LeaderChanged, Propose, Welcome, encode
 from wraft.node._service.rights import session_name
 
@@ -150,7 +150,7 @@ class Batches:
             if self._has_leader:
                 self._send(encode(Propose(batch.request, batch.data)))
             else:
-                self._proposals.on_answers([Answer(batch.request, NOT_LEADER)])
+                self._proposals.on_unsent(batch)
 
     def _set_timer(self) -> None:
         deadline = self._proposals.deadline

@@ -25,26 +25,21 @@ from typing import Any, Final, Generic, Protocol, Self, TypeVar, overload
 from msgspec import DecodeError
 from msgspec.structs import replace
 
-from wraft.core import Call, NoLeader, OutcomeUnknown, RaftError, Stopped, errors
+from wraft.core import Call, NoLeader, OutcomeUnknown, QueryOf, RaftError, Stopped, errors
 from wraft.core.interfaces import ApplyState, Command_contra, Result_co, S_co
 from wraft.core.unstable import (
-    FAILED,
     Codec,
     Converter,
     Latch,
     NodeThread,
     Outcome,
-    QueryOf,
     active_gevent,
-    app_name_of,
-    call_cancellable,
     check_no_token,
     check_not_importing,
     check_number,
     command_failure,
     releases_of,
     resolve,
-    stored_version,
 )
 from wraft.node._client.batches import Batches
 from wraft.node._errors import ClientRejected, NotConnected, PermissionDenied, UnknownQuery
@@ -169,7 +164,7 @@ class Client(Generic[S_co]):
                 "pass the State's class first: Client(Tickets, server, token)"
             )
         blank = self._blank = state()
-        self._codec, self._app = Codec(blank), app_name_of(blank)
+        self._codec, self._app = Codec(blank), releases_of(type(blank)).app
         check_number("timeout", timeout)
         try:
             self._connector = _connector_of(server, token, data_directory)
@@ -204,7 +199,7 @@ class Client(Generic[S_co]):
         self._welcomed: asyncio.Future[None] = loop.create_future()
         kind = type(self._blank)
         releases = releases_of(kind)
-        self._batches = Batches(self._send, Converter(kind, stored_version(self._blank)))
+        self._batches = Batches(self._send, Converter(kind, releases.number))
         self._queries = PendingQueries(self._send)
         self._reconnection = Reconnection(
             self._connector,
@@ -581,7 +576,7 @@ class BlockingClient(Generic[S_co]):
         def receive(_: int) -> T:
             nonlocal data
             start = partial(client._next_result, ask, decode, data)  # noqa: SLF001 - as above
-            data, result = call_cancellable(self.call, start)
+            data, result = _call_cancellable(self.call, start)
             return result
 
         # Not a generator, which an exception would exhaust, and a fork could leave "executing".
@@ -596,7 +591,7 @@ class BlockingClient(Generic[S_co]):
 
 
 def _check_permission(outcome: Outcome) -> None:
-    if outcome.status == FAILED and outcome.data.startswith(DENIED):
+    if outcome.has_failed and outcome.data.startswith(DENIED):
         raise PermissionDenied(outcome.data.removeprefix(DENIED).decode(errors="replace"))
 
 
@@ -951,3 +946,26 @@ class LoopThread:
         async with self._context:
             self._entered.set()
             await end.wait()
+
+
+def _call_cancellable(
+    call: Callable[[Callable[[], Coroutine[Any, Any, T]]], T],
+    start: Callable[[], Coroutine[Any, Any, T]],
+) -> T:
+    """Return ``call(start)``, and cancel the coroutine if the blocked caller is interrupted."""
+    tasks: list[Any] = []
+    is_abandoned = False
+
+    async def run() -> T:
+        tasks.append(asyncio.current_task())
+        if is_abandoned:
+            raise asyncio.CancelledError
+        return await start()
+
+    try:
+        return call(run)
+    except BaseException:
+        is_abandoned = True
+        with suppress(IndexError, RuntimeError):  # It has not started, or its loop has ended.
+            tasks[0].get_loop().call_soon_threadsafe(tasks[0].cancel)
+        raise

@@ -10,7 +10,7 @@ from random import SystemRandom
 from typing import Any, Final
 
 from wraft.core import (
-    PROCESS,
+    STABLE,
     Node,
     OperationRefused,
     OutcomeUnknown,
@@ -20,16 +20,11 @@ from wraft.core import (
     is_keeper,
 )
 from wraft.core.interfaces import SelectiveTransport
-from wraft.node._member.network import (
-    IntroducerTransport,
-    TransportWithStats,
-    for_operator,
-    keeper_part,
-    parts_of,
-)
-from wraft.transport.common import Kind, PeerState
+from wraft.node._member.network import for_operator, keeper_part, parts_of
+from wraft.transport.common import CombinedTransport, Kind, PeerState
 from wraft.transport.keeper import KeeperTransport
 from wraft.transport.webrtc import IntroducerState
+from wraft.transport.webrtc.unstable import MeshTransport
 
 CONNECT_TIMEOUT: Final = 10.0
 """Seconds to keep trying known peers after enough members have connected."""
@@ -117,10 +112,7 @@ def _obstacle(
 ) -> str | None:
     """Return why a cluster might exist undetected, or None."""
     for part in parts_of(transport):
-        if (
-            isinstance(part, IntroducerTransport)
-            and part.introducer_state is not IntroducerState.JOINED
-        ):
+        if isinstance(part, MeshTransport) and part.introducer_state is not IntroducerState.JOINED:
             errors = (for_operator(one).error or "" for one in part.introducers)
             return (
                 f"cannot check for an existing cluster without the introducer. {' '.join(errors)}"
@@ -136,11 +128,11 @@ def _obstacle(
     for peer, error in status.peers.incompatible.items():
         return f"{peer} may already be in one: {error}"
     # Windows do not become voters while a process is a member.
-    least = PROCESS if status.peers.voter_priorities[status.node_id] >= PROCESS else 0
+    least = STABLE if status.peers.voter_priorities[status.node_id] >= STABLE else 0
     may_vote = [
         peer
         for peer in status.connected
-        if not is_keeper(peer) and status.peers.voter_priorities.get(peer, PROCESS) >= least
+        if not is_keeper(peer) and status.peers.voter_priorities.get(peer, STABLE) >= least
     ]
     if (present := 1 + len(may_vote)) < size:
         return (
@@ -153,7 +145,7 @@ def _obstacle(
 
 
 def _is_connecting(transport: Transport) -> bool:
-    peers = transport.stats() if isinstance(transport, TransportWithStats) else {}
+    peers = CombinedTransport(transport).stats()
     return any(getattr(part, "is_searching", False) for part in parts_of(transport)) or any(
         peer.state is not PeerState.CONNECTED for peer in peers.values()
     )

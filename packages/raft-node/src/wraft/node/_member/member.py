@@ -17,12 +17,12 @@ from msgspec.structs import asdict, replace
 
 from wraft.core import Config, Environment, InvalidConfig, Node, NodeId, Status, Storage, Transport
 from wraft.core.errors import InvalidState, Removed
+from wraft.core.host import Advice
 from wraft.core.interfaces import S_co
 from wraft.core.memory import MemoryStorage
 from wraft.core.status import CorruptState
 from wraft.core.unstable import (
-    RELEASES,
-    check_flag,
+    Codec,
     check_methods,
     check_no_token,
     check_node_id,
@@ -30,21 +30,12 @@ from wraft.core.unstable import (
     check_number,
     check_state,
     check_type,
-    cluster_release,
-    release_name,
     releases_of,
-    types_of_apply,
 )
 from wraft.node._data_directory import ADDRESSES, BackupFile, DataDirectory, Identity, default_name
 from wraft.node._errors import DataDirectoryRefused
 from wraft.node._member.bootstrap import bootstrap_cluster
-from wraft.node._member.network import (
-    IntroducerTransport,
-    Network,
-    TransportWithStats,
-    keeper_part,
-    parts_of,
-)
+from wraft.node._member.network import Network, keeper_part, parts_of
 from wraft.node._member.requests import handle_request
 from wraft.node._member.state_loader import reference_of
 from wraft.node._service.client_server import ClientServer
@@ -52,8 +43,9 @@ from wraft.node._service.control_socket import REQUEST_GRACE, ControlServer
 from wraft.node._service.tokens import Tokens
 from wraft.node._stuck_entry import watch_applying
 from wraft.storage.sqlite import SqliteStorage
-from wraft.transport.common import cluster_name, new_member_id
+from wraft.transport.common import CombinedTransport, cluster_name, new_member_id
 from wraft.transport.common.unstable import NAME_DESCRIPTION, is_member_name, kind_of, parse_keys
+from wraft.transport.webrtc.unstable import MeshTransport
 
 if TYPE_CHECKING:
     from wraft.core import StateChecks
@@ -68,6 +60,12 @@ _CLOSED: Final = (
 )
 
 _log = logging.getLogger("wraft.node")
+
+_ADVICE = Advice(
+    bootstrap="`wraft init` or `Admin.bootstrap`",
+    accept_replay="`wraft snapshot --accept-replay` or `Admin.take_snapshot(accept_replay=True)`",
+    closed="it continues under a new link",
+)
 
 
 class Member(Generic[S_co]):
@@ -160,12 +158,12 @@ class Member(Generic[S_co]):
             keeper=keeper,
         )
         check_no_token(data_directory=data_directory, node_id=node_id, **asdict(network))
-        check_flag("draft", draft)
+        check_type("draft", draft, bool, "True or False")
         try:
             check_state(state, is_draft=draft)
         except InvalidState as error:
             raise error.with_traceback(None) from None  # The message names the author's lines.
-        self.command_type: Any = types_of_apply(state)[0]
+        self.command_type: Any = Codec(state).command_type
         """The type of the commands that the state's `apply` takes."""
         self.state_reference = reference_of(state)
         """The class of the state, "module:Class"."""
@@ -242,7 +240,10 @@ class Member(Generic[S_co]):
                 keep_corrupt=keep_corrupt,
                 snapshot_on_exit=is_stored,
                 environment=Environment(
-                    wall_clock=self._wall_clock, applying=applying, checks=self._checks
+                    wall_clock=self._wall_clock,
+                    applying=applying,
+                    checks=self._checks,
+                    advice=_ADVICE,
                 ),
             )
             if self._metrics is not None:
@@ -311,17 +312,17 @@ class Member(Generic[S_co]):
         :raises OutcomeUnknown: the cluster was created, but was not complete in time
         :raises Stopped: this member is not running
         """
-        check_flag("alone", alone)
+        check_type("alone", alone, bool, "True or False")
         check_number("timeout", timeout)
         return await bootstrap_cluster(
             self.node, self.transport, kind_of(self._keys[0]), alone=alone, by=by, seconds=timeout
         )
 
     @property
-    def introducer_transport(self) -> IntroducerTransport | None:
+    def introducer_transport(self) -> MeshTransport | None:
         """The transport that uses an introducer, or None."""
         for part in parts_of(self.transport):
-            if isinstance(part, IntroducerTransport):
+            if isinstance(part, MeshTransport):
                 return part
         return None
 
@@ -332,7 +333,7 @@ class Member(Generic[S_co]):
 
     def peer_stats(self) -> dict[NodeId, PeerStats]:
         """Return statistics about each known peer, if the transport has them."""
-        return self.transport.stats() if isinstance(self.transport, TransportWithStats) else {}
+        return CombinedTransport(self.transport).stats()
 
 
 def _keep_code(
@@ -344,11 +345,11 @@ def _keep_code(
 
     def on_status(_: object) -> None:
         nonlocal is_kept
-        if is_kept or releases.own is None or cluster_release(node) != releases.own:
+        if is_kept or not node.host.is_own_release_current:
             return
         is_kept = True
         try:
-            directory.keep_files(f"{RELEASES}/{release_name(releases.own)}", releases.files())
+            directory.keep_files(releases.own_folder, releases.files())
         except OSError as error:
             _log.warning("the State's code was not copied to the data directory: %s", error)
 
@@ -363,7 +364,9 @@ def _stop_when_closed(node: Node[Any], stack: AsyncExitStack) -> None:
     def on_status(status: Status) -> None:
         if status.closed and not timers:
             delay = 10 * node.config.election_timeout
-            timers.append(asyncio.get_running_loop().call_later(delay, node.halt, Removed(_CLOSED)))
+            timers.append(
+                asyncio.get_running_loop().call_later(delay, node.host.halt, Removed(_CLOSED))
+            )
             stack_of_timer.callback(timers[0].cancel)
 
     stack_of_timer = stack.enter_context(ExitStack())

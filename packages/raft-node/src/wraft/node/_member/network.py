@@ -7,13 +7,12 @@ import logging
 import os
 from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, Protocol, runtime_checkable
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
 from wraft.core import InvalidConfig, Transport
 from wraft.transport.common import CombinedTransport
-from wraft.transport.common.unstable import PartTransport
 from wraft.transport.keeper import KeeperEvent, KeeperInfo, KeeperTransport
 from wraft.transport.webrtc import TransportEvent
 
@@ -22,8 +21,7 @@ if TYPE_CHECKING:
     from wraft.transport.webrtc.native import NativeTransport
 
     Event = TransportEvent | TcpEvent | KeeperEvent
-    from wraft.transport.common import PeerStats
-    from wraft.transport.webrtc import IntroducerState, IntroducerStatus
+    from wraft.transport.webrtc import IntroducerStatus
 
 DEFAULT_LISTEN: Final = ":7400"
 
@@ -74,7 +72,7 @@ class Network(msgspec.Struct, frozen=True):
         if self.introducer_token_file and not (self.introducers or self.keeper):
             raise InvalidConfig("introducer_token_file requires an introducer or a keeper")
         # Each key has its own room at an introducer or a keeper.
-        others: list[PartTransport] = [
+        others: list[Transport] = [
             self._webrtc(key, on_event) for key in reversed(keys) if self.introducers
         ]
         if self.keeper:
@@ -171,33 +169,6 @@ def describe_keeper(keeper: KeeperInfo) -> str:
     expiry = f" The copy is deleted after {keeper.days} days without use." if keeper.days else ""
     share = keeper.used_bytes / max(keeper.max_bytes, 1)
     return f"{keeper.url} has the copy {keeper.keeper_id}, which is {share:.0%} full.{expiry}"
-
-
-# --- optional features of transports --------------------------------------------------------------
-
-
-@runtime_checkable
-class IntroducerTransport(Protocol):
-    """The additional properties of a transport that uses an introducer."""
-
-    @property
-    def introducer_state(self) -> IntroducerState:
-        """The state of the connection to the introducer."""
-        ...
-
-    @property
-    def introducers(self) -> Sequence[IntroducerStatus]:
-        """The state of each introducer."""
-        ...
-
-
-@runtime_checkable
-class TransportWithStats(Transport, Protocol):
-    """A transport that measures its connections."""
-
-    def stats(self) -> dict[str, PeerStats]:
-        """Statistics about each peer, by member id."""
-        ...
 
 
 # --- what an operator can do about an introducer --------------------------------------------------

@@ -48,12 +48,13 @@ from wraft.core.unstable import (
 )
 from wraft.node._data_directory import BackupFile, journal_bytes
 from wraft.node._errors import ExitCode, NodeError, PermissionDenied, RequestFailed
-from wraft.node._member.network import IntroducerTransport, for_operator
+from wraft.node._member.network import for_operator
 from wraft.node._service.rights import Caller, Rights
 from wraft.node._service.tokens import TokenInfo, Tokens
 from wraft.transport.common import JsonDecoder, PeerStats
 from wraft.transport.keeper import KeeperInfo, KeeperTransport, OtherCopy
 from wraft.transport.webrtc import IntroducerStatus
+from wraft.transport.webrtc.unstable import MeshTransport
 
 if TYPE_CHECKING:
     from wraft.core import Node
@@ -82,7 +83,7 @@ class AnyMember(Protocol):
     is_embedded: bool
 
     @property
-    def introducer_transport(self) -> IntroducerTransport | None: ...
+    def introducer_transport(self) -> MeshTransport | None: ...
     @property
     def keeper_transport(self) -> KeeperTransport | None: ...
     def peer_stats(self) -> dict[NodeId, PeerStats]: ...
@@ -274,7 +275,7 @@ class GetStatus(Request[Report], frozen=True):
             uptime=time.monotonic() - member.started,
             introducers=tuple(map(for_operator, webrtc.introducers)) if webrtc else (),
             keepers=keeper.keepers if keeper else (),
-            log_time_ahead=max(member.node.now() - member.node.wall_clock(), 0.0),
+            log_time_ahead=max(member.node.now() - member.node.host.wall_clock(), 0.0),
             connections=member.peer_stats(),
             storage_bytes=journal_bytes(member.data_directory) if member.data_directory else 0,
         )

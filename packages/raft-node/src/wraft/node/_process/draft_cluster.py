@@ -69,7 +69,7 @@ async def run_draft(reference: str, directory: Path, port: int, *, is_restart: b
             await _wait(stop, parent, _POLL_INTERVAL)
             if not token.exists():
                 for node in nodes:
-                    node.halt(Stopped("its data was deleted"))
+                    node.host.halt(Stopped("its data was deleted"))
                 raise NodeError(f"The data in {directory} was deleted.")
 
 
@@ -129,7 +129,7 @@ async def _stop_together(nodes: Sequence[Node[Any]]) -> None:
     for node in nodes:
         with suppress(RaftError):  # It has stopped already.
             node.admin.take_snapshot()
-        node.halt(Stopped("the draft has stopped"))
+        node.host.halt(Stopped("the draft has stopped"))
 
 
 # --- the output -----------------------------------------------------------------------------------

@@ -7,7 +7,7 @@ from collections import deque
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from math import inf
 from time import monotonic
-from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, cast, runtime_checkable
+from typing import TYPE_CHECKING, Any, Final, TypeAlias, cast
 from weakref import WeakValueDictionary
 
 import msgspec
@@ -15,13 +15,10 @@ import msgspec
 from wraft.core import Node, Overloaded, RaftError, Refused, Status, Stopped
 from wraft.core.errors import StateFailed
 from wraft.core.unstable import (
-    EXPIRED,
-    FAILED,
     Answer,
     ClientPort,
+    Count,
     Outcome,
-    RequestId,
-    app_name_of,
     decode_session_commands,
     encode_failure,
     releases_of,
@@ -86,18 +83,6 @@ Handle: TypeAlias = Callable[[bytes, Caller], Awaitable[object]]
 """Authorizes and executes an encoded CLI request, and returns its result."""
 
 
-Serve: TypeAlias = Callable[["ClientConnection"], "ServedClient"]
-Admit: TypeAlias = Callable[[str], Awaitable[Admission]]
-
-
-@runtime_checkable
-class ServingTransport(Protocol):
-    """A transport to which clients can connect."""
-
-    def serve_clients(self, serve: Serve, admit: Admit, /) -> None:
-        """Call `serve` with each client that connects. `admit` looks up the id of a token."""
-
-
 class ClientServer:
     """Serves all clients of a member, in the event loop of its node."""
 
@@ -112,7 +97,7 @@ class ClientServer:
         self._leader: str | None = None
 
     def start(self, node: Node[Any], transports: Iterable[object]) -> None:
-        """Serve the clients that connect to these transports, if they allow it."""
+        """Serve the clients that connect to those of these transports that accept any."""
         self.node = node
         self.state = node.state
         self.queries = Queries(node)
@@ -120,8 +105,8 @@ class ClientServer:
         node.observe_status(self._on_status)
         gate = _Gate(node, self)
         for transport in transports:
-            if isinstance(transport, ServingTransport):
-                transport.serve_clients(gate.serve, gate.admit)
+            if serve_clients := getattr(transport, "serve_clients", None):  # as TCP does
+                serve_clients(gate.serve, gate.admit)
 
     def serve(self, connection: Connection, caller: Caller) -> ServedClient:
         """Serve a client that has connected. Before `start`, only commands are served."""
@@ -223,9 +208,9 @@ class _Gate:
 
 
 def _why_rejected(hello: Hello, state: object, *, is_draft: bool) -> str | None:
-    if hello.app != (own := app_name_of(state)):
-        return f"the state of this member is {own}, not {hello.app}"
     releases = releases_of(type(state))
+    if hello.app != (own := releases.app):
+        return f"the state of this member is {own}, not {hello.app}"
     release = hello.release
     if is_draft or release is None or release in (*releases.all, releases.own):
         return None
@@ -360,8 +345,8 @@ class ServedClient:
                     return
                 own = releases_of(type(self._server.state))
                 self._is_older = release is not None and release.number < own.number
-                self._port = port = self._node.serve_client(
-                    session_name(self.caller.id, client), self
+                self._port = port = ClientPort(
+                    self._node.host, session_name(self.caller.id, client), self
                 )
                 self.send(Welcome(port.proposed_at, port.release, *port.cluster, self.caller.id))
                 self.send(LeaderChanged(_leader_for_clients(status)))
@@ -384,13 +369,13 @@ class ServedClient:
             case other:
                 self.close(f"an unexpected {type(other).__name__}")
 
-    def _admit(self, port: ClientPort, request: RequestId, data: bytes) -> bool:
+    def _admit(self, port: ClientPort, request: Count, data: bytes) -> bool:
         """Return whether the caller may propose a batch. If not, all of its commands fail."""
         batch = decode_session_commands(data)
         try:
             self.caller.check_batch(port, request, batch)
         except PermissionDenied as error:
-            outcome = Outcome(FAILED, DENIED + str(error)[:_MAX_REASON].encode())
+            outcome = Outcome.failure(DENIED + str(error)[:_MAX_REASON].encode())
             count = min(len(batch.commands), _MAX_DENIED)
             self.send(Applied(request, (outcome,) * count, port.proposed_at))
             return False
@@ -522,9 +507,9 @@ class ServedClient:
         self.send(Answers(tuple(answers)))
 
     def on_applied(
-        self, first: RequestId, outcomes: Sequence[Outcome], attempt: bytes, proposed_at: int
+        self, first: Count, outcomes: Sequence[Outcome], attempt: bytes, proposed_at: int
     ) -> None:
-        has_expired = any(outcome.status == EXPIRED for outcome in outcomes)
+        has_expired = any(outcome.has_expired for outcome in outcomes)
         window = self._port.window if self._port else 0
         self.send(
             Applied(first, tuple(outcomes), proposed_at, attempt if has_expired else b"", window)

@@ -10,7 +10,7 @@ from typing import Annotated, Final, Protocol, TypeAlias
 import msgspec
 
 from wraft.core import MsgpackDecoder
-from wraft.core.unstable import Answer, Count, FirstNumber, Name, Outcome, Release, RequestId
+from wraft.core.unstable import Answer, Count, FirstNumber, Name, Outcome, Release
 
 # --- from the client ------------------------------------------------------------------------------
 
@@ -95,7 +95,7 @@ class LeaderChanged(msgspec.Struct, frozen=True, array_like=True, tag=2):
 class Applied(msgspec.Struct, frozen=True, array_like=True, tag=3):
     """The member has applied a batch."""
 
-    request: RequestId
+    request: Count
     outcomes: tuple[Outcome, ...]
     proposed_at: Count
     attempt: bytes = b""

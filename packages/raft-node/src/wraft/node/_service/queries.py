@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 import msgspec
 
 from wraft.core import MsgpackDecoder, Query, QueryFailed, RaftError, TooLarge
-from wraft.core.unstable import Codec, ValueChanged, active_state, run_query
+from wraft.core.unstable import Codec, ValueChanged
 from wraft.node._errors import UnknownQuery
 from wraft.node._service.messages import Ask, digest_of
 from wraft.node._service.time_limit import TimeLimitExceeded, call_untimed, call_with_time_limit
@@ -88,7 +88,7 @@ class Queries:
         return self._run(ask.method, lambda: _decode(ask, codec), codec)
 
     def _active_codec(self) -> Codec:
-        state = active_state(self._node)
+        state = self._node.host.active_state
         if type(state) not in self._codecs:
             self._codecs[type(state)] = Codec(state)
         return self._codecs[type(state)]
@@ -177,7 +177,7 @@ class Queries:
         if self._undo_changes_if_due(name):
             # Something else may have made that change.
             result = self.limit(name, run)
-            if self._node.undo_changes():
+            if self._node.host.undo_changes():
                 del self._runs[name]
                 raise QueryFailed(f"{name} modifies the State: copy a value before you change it")
         return result
@@ -185,15 +185,15 @@ class Queries:
     def _undo_changes_if_due(self, name: str) -> bool:
         """Count a run. The check is expensive, so do it often at first, then ever more rarely."""
         self._runs[name] += 1
-        return _is_power_of_two(self._runs[name]) and self._node.undo_changes()
+        return _is_power_of_two(self._runs[name]) and self._node.host.undo_changes()
 
     def _evaluate(self, query: Query[Any, Any], codec: Codec) -> bytes:
         name = type(query).__name__
         try:
             if codec is self.codec:
-                result = codec.run(run_query, self._node, query, call_untimed)
+                result = codec.run(self._node.host.query, query, call_untimed)
             else:
-                result = codec.run(query, active_state(self._node))
+                result = codec.run(query, self._node.host.active_state)
         except RaftError:
             raise  # such as `Refused`
         except (Exception, SystemExit, asyncio.CancelledError) as error:

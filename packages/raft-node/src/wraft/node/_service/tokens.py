@@ -121,7 +121,7 @@ class Tokens:
                 verdict = self.validity(creator)[0]
                 if creator and verdict is not Verdict.ACCEPTED:
                     raise OperationRefused(verdict.explain(creator))
-                now = self._node.wall_clock()
+                now = self._node.host.wall_clock()
                 admin = self._node.admin
                 ends = inf if expires is None else now + expires
                 record = _Record(verifier_of(token), name, rights, now, ends)
@@ -216,7 +216,7 @@ class Tokens:
         raise OutcomeUnknown("new tokens are still being created, so some are left: try again")
 
     async def _revoke(self, records: dict[str, _Record], by: str, seconds: float | None) -> None:
-        now = self._node.wall_clock()
+        now = self._node.host.wall_clock()
         stored = self._node.admin.metadata
         values: dict[str, bytes | None] = {}
         for one, record in records.items():
@@ -237,7 +237,7 @@ class Tokens:
         record = self._records().get(token_id)
         if record is None:
             return None
-        verdict = record.verdict(self._node.wall_clock())
+        verdict = record.verdict(self._node.host.wall_clock())
         return TokenInfo(
             id=token_id,
             name=record.name,
@@ -252,12 +252,12 @@ class Tokens:
         record = self._records().get(token_id)
         if record is None:
             return Admission(Verdict.UNKNOWN)
-        return Admission(record.verdict(self._node.wall_clock()), record.verifier)
+        return Admission(record.verdict(self._node.host.wall_clock()), record.verifier)
 
     def validity(self, token_id: str) -> tuple[Verdict, float]:
         """Return whether a token is valid now, and for how many more seconds."""
         record = self._records().get(token_id)
-        now = self._node.wall_clock()
+        now = self._node.host.wall_clock()
         return (
             (Verdict.UNKNOWN, 0.0) if record is None else (record.verdict(now), record.ends - now)
         )

@@ -75,7 +75,7 @@ class Invariants:
             check(member, durable)
 
     def stepped(self, member: MemberView, output: Output) -> None:
-        """A member has taken a step. Call this before anything in ``output`` is carried out."""
+        """A member has taken a step. Call this before anything in ``output`` is executed."""
         for check in self._stepped:
             check(member, output)
 

@@ -198,7 +198,7 @@ class Invariant:
         """A member has started from its durable state."""
 
     def stepped(self, member: MemberView, output: Output) -> None:
-        """A member has taken a step. Nothing in ``output`` has been carried out yet."""
+        """A member has taken a step. Nothing in ``output`` has been executed yet."""
 
     def transmitted(self, durable: Durable, to: NodeId, message: Message) -> None:
         """A member sends a message now; ``durable`` is the sender's durable state."""

@@ -23,7 +23,7 @@ from wraft.core._consensus.effects import (
 from wraft.core._consensus.raft import Raft
 from wraft.core._journal.records import BOOTSTRAP_TERM, bootstrap_record, first_record
 from wraft.core._keeper import KeeperReply
-from wraft.core._state_machine.releases import releases_of
+from wraft.core._release.catalog import releases_of
 from wraft.core._types import CONFIGURATION, KEEPER_PREFIX, Entry, generation_of
 from wraft.core._wire.codec import decode_any_message
 from wraft.core._wire.messages import (

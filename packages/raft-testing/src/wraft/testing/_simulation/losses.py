@@ -28,7 +28,7 @@ from types import MappingProxyType
 
 from wraft.core import NodeId, Role, is_keeper
 from wraft.core._consensus.configuration import Configuration
-from wraft.core._consensus.election import campaigns
+from wraft.core._consensus.election import may_start_election
 from wraft.core._consensus.quorum import is_quorum
 from wraft.core._consensus.raft import Raft
 from wraft.core._types import Index, Term
@@ -118,7 +118,7 @@ class IntactQuorum:
                 and voter.log.is_up_to_date(raft.log.last_index, raft.log.last_term)
             )
         ]
-        return campaigns(raft) and is_quorum(raft.configuration, voters)
+        return may_start_election(raft) and is_quorum(raft.configuration, voters)
 
     def _intact(self) -> set[NodeId]:
         intact = {

@@ -9,6 +9,7 @@ from typing import Any, Final, Protocol, cast
 from msgspec.structs import replace
 
 from wraft.core import Config, NodeId
+from wraft.core._commands.outcomes import Outcome
 from wraft.core._consensus.effects import Input, Output, Proposed
 from wraft.core._consensus.log import Restored
 from wraft.core._consensus.raft import Raft
@@ -17,8 +18,8 @@ from wraft.core._driver.durable_queue import DurableQueue
 from wraft.core._driver.health import StateHealth
 from wraft.core._driver.proposals import Proposals
 from wraft.core._journal.records import restore
-from wraft.core._state_machine.hooks import Hooks
-from wraft.core._state_machine.sessions import MAX_CLIENTS, Outcome
+from wraft.core._state_machine.observers import Observers
+from wraft.core._state_machine.sessions import MAX_CLIENTS
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core.errors import RaftError, StateFailed
 from wraft.testing._invariants.base import InvariantViolated
@@ -40,7 +41,7 @@ class Environment(Protocol):
         ...
 
     def stepped(self, raft: Raft, inputs: Sequence[Input], output: Output) -> None:
-        """A member has taken a step. Nothing in ``output`` has been carried out yet."""
+        """A member has taken a step. Nothing in ``output`` has been executed yet."""
         ...
 
     def pumped(self, name: NodeId) -> None:
@@ -221,17 +222,19 @@ class SimulatedMember:
         self.incarnation += 1
         self._machine = StateMachine(
             self.program(),
-            hooks=Hooks(on_applied=partial(self._environment.applied, self.node_id)),
-            is_lazy=not self.config.is_page,
+            observers=Observers(on_applied=partial(self._environment.applied, self.node_id)),
+            is_lazy=not self.config.switch_immediately,
             max_clients=self.max_clients,
         )
         health = StateHealth()
-        raft = ObservedRaft(self.config, restored, rng=self._rng, now=self.clock.now())
+        release = self._machine.programs.releases.pinned
+        raft = ObservedRaft(
+            self.config, restored, rng=self._rng, now=self.clock.now(), release=release
+        )
         raft.environment = self._environment
         self.queue = self._new_queue(health)
         wrong_by = Random(f"{self.node_id} {self.clock.now()}").choice(_WALL_CLOCK_ERRORS)
         self.driver = PausableDriver(
-            self.config,
             raft,
             self._machine,
             self._new_proposals(),

@@ -10,7 +10,7 @@ from typing import Any, ClassVar, Final
 from msgspec import field
 
 from wraft.core import Context, NodeId
-from wraft.core._state_machine.releases import releases_of
+from wraft.core._release.catalog import releases_of
 from wraft.core._types import Release
 from wraft.testing._invariants.base import InvariantViolated
 from wraft.testing._simulation.ledgers import Append, TimedLedger

@@ -9,12 +9,12 @@ from typing import Any, Final, TypeAlias
 import msgspec
 
 from wraft.core import Call, Context
-from wraft.core._state_machine import validation
-from wraft.core._state_machine.digest import digest_of
-from wraft.core._state_machine.equality import difference
-from wraft.core._state_machine.introspection import types_of_apply
-from wraft.core._state_machine.sharing import Sharing
+from wraft.core._commands.dispatch import types_of_apply
+from wraft.core._protection.shared_globals import Sharing
+from wraft.core._release import rules
 from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._values.digest import digest_of
+from wraft.core._values.equality import difference
 from wraft.core.errors import (
     CommandFailed,
     InvalidState,
@@ -199,8 +199,8 @@ class StateConformance:
 
     def test_the_state_can_be_released(self) -> None:
         # A page has no code for making releases, but can run the other suites.
-        from wraft.core._releasing import ReleaseError  # noqa: PLC0415
-        from wraft.core._releasing.release import check_releasable  # noqa: PLC0415
+        from wraft.core._release.authoring import ReleaseError  # noqa: PLC0415
+        from wraft.core._release.authoring.release import check_releasable  # noqa: PLC0415
 
         self._types()
         try:
@@ -236,7 +236,7 @@ class StateConformance:
         """Return the annotated types of commands and results."""
         state = self.make()
         try:
-            validation.check_state(state, may_have_data=True)
+            rules.check_state(state, may_have_data=True)
         except InvalidState as error:
             raise AssertionError(str(error)) from None
         return types_of_apply(state)

@@ -10,15 +10,14 @@ from typing import Any
 import msgspec
 from msgspec.msgpack import encode
 
+from wraft.core.host import Contents, Timer
 from wraft.core.unstable import (
-    Contents,
+    Codec,
     Guess,
     NotOptimistic,
     Sharing,
-    Timer,
     copy_of,
-    stored_version,
-    types_of_apply,
+    releases_of,
 )
 from wraft.web.app import Change
 
@@ -30,6 +29,7 @@ class OptimisticState:
         self._failed: set[Change] = set()
         self._not_optimistic: set[Change] = set()
         self._sharing: Sharing | None = None
+        self._codec: Codec | None = None
 
     def of(
         self, copy: Callable[[], Contents], changes: Iterable[Change], guess: Callable[..., Guess]
@@ -41,10 +41,11 @@ class OptimisticState:
         while shown := self._shown(pending):
             state, timeline, _ = contents = copy()
             self._sharing = self._sharing or Sharing(state)
+            self._codec = self._codec or Codec(state)
             apply = self._sharing.apply_function(state)
             # Round-trip the command as the log would: the state may keep an argument, and an
             # int may have been passed for a float.
-            kind = GenericAlias(list, types_of_apply(state)[0])
+            kind = GenericAlias(list, self._codec.command_type)
             commands = _copy([change.command for change in shown], kind)
             for change, command in zip(shown, commands, strict=True):
                 try:
@@ -76,7 +77,7 @@ def copy_contents(contents: Contents) -> Contents:
 
 def _encode_timer(timer: tuple[float, Any, bool], state: object) -> Timer:
     when, command, is_duration = timer
-    return Timer(when, encode(command), is_duration, stored_version(state))
+    return Timer(when, encode(command), is_duration, releases_of(type(state)).number)
 
 
 def _copy(value: Any, kind: Any) -> Any:

@@ -24,8 +24,8 @@ from msgspec import Struct
 
 from wraft.core import Journal, MsgpackDecoder, StorageError
 from wraft.core.errors import JournalDamaged
-from wraft.core.unstable import call_each, resolve
 from wraft.storage.indexeddb._browser import OTHER_WRITER, Browser, damaged, storage_error
+from wraft.storage.indexeddb._callbacks import call_each, resolve
 from wraft.storage.indexeddb._connection import (
     ConnectionDropped,
     DatabaseConnection,

@@ -1,6 +1,7 @@
 """Unstable: what WRaft's other packages need from this one. It may change in any release."""
 
 from wraft.storage.indexeddb._browser import storage_error
+from wraft.storage.indexeddb._callbacks import call_each
 from wraft.storage.indexeddb._journal import (
     BACKUP,
     JOURNAL,

@@ -31,10 +31,14 @@ from msgspec import Struct
 
 from wraft.core import Journal, StorageError
 from wraft.core.errors import JournalDamaged, StorageFull, StorageInUse
-from wraft.core.unstable import call_each
 from wraft.storage import indexeddb
 from wraft.storage.indexeddb import Browser
-from wraft.storage.indexeddb.unstable import SyncedRecordStore, journal_prefix, synced_name
+from wraft.storage.indexeddb.unstable import (
+    SyncedRecordStore,
+    call_each,
+    journal_prefix,
+    synced_name,
+)
 from wraft.storage.localstorage import _stored_clusters as stored_clusters
 from wraft.storage.localstorage._area import QUOTA, Area, local_area
 from wraft.storage.localstorage._unsynced import Done, UnsyncedJournal

@@ -13,7 +13,7 @@ from queue import SimpleQueue
 from msgspec import Struct
 
 from wraft.core import InvalidConfig, Journal, StorageError
-from wraft.core.unstable import call_each, resolve
+from wraft.storage.sqlite._callbacks import call_each, resolve
 from wraft.storage.sqlite._database import Database
 from wraft.storage.sqlite._journal import storage_error
 

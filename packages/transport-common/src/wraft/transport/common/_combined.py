@@ -5,60 +5,31 @@ transport that does. The others drop their connection to that peer if they can, 
 it is needed again.
 """
 
+from __future__ import annotations
+
 import sys
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Any, Protocol, runtime_checkable
+from typing import TYPE_CHECKING, Any
 
 from wraft.transport.common._events import PeerState, PeerStats
 
-
-class PartTransport(Protocol):
-    """A part of a `CombinedTransport`. See wraft.core's `Transport`."""
-
-    max_payload: int
-
-    async def start(
-        self,
-        node_id: str,
-        deliver: Callable[[str, bytes], None],
-        peers_changed: Callable[[frozenset[str]], None],
-    ) -> None:
-        """Begin to connect."""
-
-    def send(self, peer: str, payload: bytes) -> bool:
-        """Send a message."""
-
-    async def stop(self) -> None:
-        """Close everything."""
-
-
-@runtime_checkable
-class ExcludingTransport(Protocol):
-    """A transport that can leave peers to another one."""
-
-    def exclude_peers(self, peers: frozenset[str]) -> None:
-        """Stop connecting to these peers, which another transport reaches. Replaces the old set."""
-
-
-@runtime_checkable
-class RetryingTransport(Protocol):
-    """A transport whose attempts to connect are expensive."""
-
-    def set_fallback_peers(self, peers: frozenset[str]) -> None:
-        """Retry these peers rarely, because another transport reaches them."""
+if TYPE_CHECKING:  # Transports are structural, so they run without wraft-core.
+    from wraft.core import Transport
 
 
 class CombinedTransport:
     """Combines transports into one `Transport`, `FencingTransport` and `SelectiveTransport`.
 
-    Each optional method reaches the parts that have it.
+    Each optional method reaches the parts that have it. To avoid needless connections, a part may
+    also have `exclude_peers(peers)`, which names the peers that an earlier part reaches, and
+    `set_fallback_peers(peers)`, which names those that only other parts reach.
 
     :param parts: any number of transports that have not been started, in order of preference
     """
 
-    def __init__(self, *parts: PartTransport) -> None:
-        self.parts: Sequence[PartTransport] = parts
+    def __init__(self, *parts: Transport) -> None:
+        self.parts: Sequence[Transport] = parts
         """The transports, in order of preference."""
         self.max_payload = min((part.max_payload for part in parts), default=sys.maxsize)
         """The size in bytes of the largest message that `send` accepts."""
@@ -141,8 +112,8 @@ class CombinedTransport:
             self._peers_changed(frozenset(self._senders))
         elsewhere = frozenset[str]()
         for number, part in enumerate(self.parts):
-            if number > changed and isinstance(part, ExcludingTransport):
+            if number > changed and hasattr(part, "exclude_peers"):
                 part.exclude_peers(elsewhere)
-            if isinstance(part, RetryingTransport):
+            if hasattr(part, "set_fallback_peers"):
                 part.set_fallback_peers(frozenset(self._senders) - self._connected[number])
             elsewhere |= self._connected[number]

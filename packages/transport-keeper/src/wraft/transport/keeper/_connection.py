@@ -23,20 +23,15 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from wraft.core import OperationRefused
-from wraft.core.errors import MalformedMessage, UnsupportedVersion
-from wraft.core.unstable import (
-    AppendEntries,
-    AppendReply,
-    FetchLog,
-    FetchReply,
-    Header,
-    KeeperReply,
-    KeeperRequest,
+from wraft.core._keeper import KeeperReply, KeeperRequest
+from wraft.core._wire.codec import (
     decode_header,
     decode_keeper_message,
     encode_header,
     encode_message,
 )
+from wraft.core._wire.messages import AppendEntries, AppendReply, FetchLog, FetchReply, Header
+from wraft.core.errors import MalformedMessage, UnsupportedVersion
 from wraft.transport.common import (
     AddressFailed,
     ConnectionFailed,

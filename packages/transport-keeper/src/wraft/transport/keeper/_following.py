@@ -17,20 +17,13 @@ from urllib.parse import urlsplit
 import msgspec
 
 from wraft.core import Viewer
+from wraft.core._consensus import log
+from wraft.core._consensus.log import IncomingSnapshot
+from wraft.core._consensus.quorum import is_quorum
+from wraft.core._types import CONFIGURATION, Entry, Index, Term
+from wraft.core._wire.codec import decode_header, decode_keeper_message
+from wraft.core._wire.messages import FetchReply, InstallSnapshot
 from wraft.core.errors import MalformedMessage, UnsupportedVersion
-from wraft.core.unstable import (
-    CONFIGURATION,
-    Entry,
-    FetchReply,
-    IncomingSnapshot,
-    Index,
-    InstallSnapshot,
-    Term,
-    decode_header,
-    decode_keeper_message,
-    is_quorum,
-    log,
-)
 from wraft.transport.common import ViewKey
 from wraft.transport.common.unstable.dialing import retry_delay
 from wraft.transport.keeper import _frames as frames

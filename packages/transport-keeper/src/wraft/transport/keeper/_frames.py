@@ -16,7 +16,7 @@ import msgspec
 from msgspec import Meta, Struct
 
 from wraft.core import MsgpackDecoder
-from wraft.core.unstable import KEEPER_PREFIX, MAX_NAME, Count
+from wraft.core._types import KEEPER_PREFIX, MAX_NAME, Count
 
 PATH: Final = "/keeper/v1"
 

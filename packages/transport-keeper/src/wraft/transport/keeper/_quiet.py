@@ -13,7 +13,7 @@ newcomer several round trips before the core does, usually in time to prevent an
 import time
 from typing import Final
 
-from wraft.core.unstable import AppendEntries, AppendReply, Header
+from wraft.core._wire.messages import AppendEntries, AppendReply, Header
 
 QUIET_SECONDS: Final = 20.0
 """How long a reply is repeated. A dead connection is noticed that much later, unless it is used."""

@@ -17,16 +17,14 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
-from wraft.core.unstable import (
+from wraft.core._keeper import KeeperReply, KeeperRequest
+from wraft.core._types import Entry, generation_of
+from wraft.core._wire.messages import (
     AppendEntries,
-    Entry,
     FetchReply,
     Header,
     InstallSnapshot,
-    KeeperReply,
-    KeeperRequest,
     SnapshotReply,
-    generation_of,
 )
 from wraft.transport.common import ViewKey
 from wraft.transport.common.unstable import VIEW_SECRET_BYTES, key_bytes

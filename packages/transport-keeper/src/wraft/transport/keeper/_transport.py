@@ -16,15 +16,10 @@ from wraft.core import (
     Stopped,
     is_keeper,
 )
-from wraft.core.unstable import (
-    NO_HEADER,
-    Header,
-    KeeperRequest,
-    Removal,
-    are_separate,
-    decode_any_message,
-    decode_header,
-)
+from wraft.core._consensus.membership.other_clusters import are_separate
+from wraft.core._keeper import KeeperRequest
+from wraft.core._wire.codec import decode_any_message, decode_header
+from wraft.core._wire.messages import NO_HEADER, Header, Removal
 from wraft.transport.common import (
     AddressFailed,
     ConnectionSettings,

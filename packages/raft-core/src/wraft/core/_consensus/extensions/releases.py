@@ -1,12 +1,12 @@
 """Switching between releases, and members that cannot apply an entry.
 
 Each entry is applied by the release in the last configuration before it
-(``_state_machine.releases``). A member with a newer release *offers* it in its header, once it has
+(``_release.catalog``). A member with a newer release *offers* it in its header, once it has
 migrated a copy of its state. The leader switches when all members offer the same release, so until
 then any of them can go back to its earlier program.
 
-Pages cannot be restarted in turn, so one offer suffices if it is from a member with
-``Config.is_page``. If that is a learner, an older voter continues to lead on its behalf.
+Where members cannot be restarted in turn, one offer suffices: see
+``Config.switch_immediately``. If that is a learner, an older voter continues to lead on its behalf.
 A cluster that began without a release never gets one, as nobody knows what code applied its log.
 
 A member may still receive an entry that it cannot apply, for example if it was started with an
@@ -49,7 +49,7 @@ def may_lead(raft: RaftState, member: NodeId) -> bool:
 def sees_able_member(raft: RaftState) -> bool:
     """Whether another member is connected that can apply all entries, and that needs a leader."""
     configuration = raft.configuration
-    serves_learners = configuration.keepers or raft.config.is_page
+    serves_learners = configuration.keepers or raft.config.switch_immediately
     return any(
         may_lead(raft, peer)
         for peer in configuration.replicas & raft.connected
@@ -141,5 +141,5 @@ def _newest(offers: dict[NodeId, Release]) -> Release | None:
 
 def _switches_immediately(raft: RaftState, member: NodeId) -> bool:
     if member == raft.node_id:
-        return raft.config.is_page
+        return raft.config.switch_immediately
     return raft.headers.get(member, NO_HEADER).switch_immediately

@@ -2,18 +2,19 @@
 
 Up to the target size, members vote; all others are learners. The leader follows these rules:
 
-- If any process is a member, only processes vote, because browser windows close and crash, often
-  together. Windows give up their votes once a process has become a voter, or has been connected for
-  ``Config.replacement_timeout``. Of two processes only one votes, since each would need the other.
+- A member is *stable* or *transient*, according to its ``Config.voter_priority``. If any member is
+  stable, only those vote, because transient ones often leave together. They give up their votes
+  once a stable member has become a voter, or has been connected for ``Config.replacement_timeout``.
+  Of two stable members only one votes, since each would need the other.
 - The cluster grows by promoting the learners with the highest ``Config.voter_priority``, and among
   those, the ones that have been connected longest.
 - Such a learner replaces a voter that has been gone for ``Config.replacement_timeout``, which
-  returns as a learner. A window is replaced as soon as it disconnects: people often close several,
-  and after the next one there might be no majority left to change the voters.
+  returns as a learner. A transient voter is replaced as soon as it disconnects, because after the
+  next one there might be no majority left to change the voters.
 - A voter yields to a learner with a higher priority that has been connected for the same timeout,
   which rules out flapping members. All voters must be reachable, so that the joint configuration
-  tolerates as many failures as before. A sole voter yields only to a process, because it gives up
-  the ability to continue alone.
+  tolerates as many failures as before. A sole voter yields only to a stable member, because it
+  gives up the ability to continue alone.
 - While any voter stores its data, no volatile member is promoted, because it never returns to vote.
 - Having been connected longer is no reason to replace a voter, because every change has a cost.
 
@@ -21,8 +22,8 @@ If a peer connects while the cluster has ``Config.max_members``, it displaces a 
 learner. That learner gets no tombstone, so it rejoins when it returns.
 
 An operator's choice takes precedence: a role set by ``Admin.change_members`` stays until a change
-sets a target size, except that such a voter is still replaced if it is gone. While a window votes
-by an operator's choice, other windows may also vote alongside processes.
+sets a target size, except that such a voter is still replaced if it is gone. While a transient
+member votes by an operator's choice, other transient ones may also vote.
 
 A member that has lost its storage restarts with the same name and a new id (``name_of``). It
 never reuses the old id, because it could then vote twice in a term, or lack entries that it had
@@ -35,7 +36,7 @@ from math import inf
 
 from msgspec.structs import replace
 
-from wraft.core._config import PROCESS, Config
+from wraft.core._config import STABLE, Config
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.extensions.releases import outdated_members
 from wraft.core._consensus.membership.other_clusters import may_join, own_header
@@ -59,9 +60,9 @@ def next_configuration(
     ready = raft.connected.intersection(caught_up) - outdated_members(raft)
     ready = frozenset(learner for learner in ready if not _is_too_volatile(raft, learner))
     target_size = configuration.target_size or config.target_size
-    if _only_processes_vote(raft, ready):
-        ready = frozenset(learner for learner in ready if priority_of(raft, learner) >= PROCESS)
-        if (changed := _next_without_windows(raft, leadership, ready, target_size)) is not None:
+    if _only_stable_members_vote(raft, ready):
+        ready = frozenset(learner for learner in ready if priority_of(raft, learner) >= STABLE)
+        if (changed := _next_without_transient(raft, leadership, ready, target_size)) is not None:
             return changed
     disconnected = configuration.all_voters - raft.connected - {raft.node_id}
     lost = [
@@ -69,7 +70,7 @@ def next_configuration(
         for voter in disconnected
         if _is_silent(raft, leadership, voter, config.replacement_timeout)
     ]
-    gone = [voter for voter in disconnected if voter in lost or _is_closed(raft, voter)]
+    gone = [voter for voter in disconnected if voter in lost or _has_left(raft, voter)]
     if gone:
         successors = with_own_names(raft, ready)
         changed = next_replacement(
@@ -124,40 +125,40 @@ def _evictable(raft: RaftState, leadership: Leadership) -> list[NodeId]:
     return sorted(learners, key=lambda one: (leadership.progress[one].last_heard, one))
 
 
-def _only_processes_vote(raft: RaftState, ready: Iterable[NodeId]) -> bool:
-    """Whether a process votes or could vote, and no client has made a window a voter."""
+def _only_stable_members_vote(raft: RaftState, ready: Iterable[NodeId]) -> bool:
+    """Whether a stable member votes or could vote, and no operator has chosen a transient one."""
     configuration = raft.configuration
     if any(
-        priority_of(raft, one) < PROCESS
+        priority_of(raft, one) < STABLE
         for one in configuration.chosen
         if one in configuration.voters
     ):
         return False
     learners = [learner for learner in ready if _may_change(configuration, learner)]
-    return any(_is_process(raft, member) for member in (*configuration.voters, *learners))
+    return any(_is_stable(raft, member) for member in (*configuration.voters, *learners))
 
 
-def _next_without_windows(
+def _next_without_transient(
     raft: RaftState, leadership: Leadership, ready: Iterable[NodeId], target_size: int
 ) -> Configuration | None:
-    """Return the configuration in which the windows have given up their votes, or None.
+    """Return the configuration in which transient members have given up their votes, or None.
 
-    :param ready: the processes that can become voters
+    :param ready: the stable members that can become voters
     """
     configuration = raft.configuration
-    if all(priority_of(raft, voter) >= PROCESS for voter in configuration.voters):
+    if all(priority_of(raft, voter) >= STABLE for voter in configuration.voters):
         return None
     voters = [
         voter
         for voter in _best_first(raft, set(configuration.voters) - outdated_members(raft))
-        if _is_process(raft, voter) and _is_available(raft, leadership, voter)
+        if _is_stable(raft, voter) and _is_available(raft, leadership, voter)
     ]
     learners = [
         one for one in _candidates(raft, leadership, ready) if _may_change(configuration, one)
     ]
-    if not voters and not any(_is_stable(raft, learner) for learner in learners):
+    if not voters and not any(_has_stayed(raft, learner) for learner in learners):
         return None
-    return next_without_windows(configuration, [*voters, *learners][:target_size])
+    return next_without_transient(configuration, [*voters, *learners][:target_size])
 
 
 def _next_exchange(
@@ -165,7 +166,7 @@ def _next_exchange(
 ) -> Configuration | None:
     voters = raft.configuration.voters
     lowest = min(priority_of(raft, voter) for voter in voters)
-    better = [one for one in ready if priority_of(raft, one) > lowest and _is_stable(raft, one)]
+    better = [one for one in ready if priority_of(raft, one) > lowest and _has_stayed(raft, one)]
     if not better or not all(_is_available(raft, leadership, voter) for voter in voters):
         return None
     stable = [*_best_first(raft, voters), *_candidates(raft, leadership, better)]
@@ -173,12 +174,12 @@ def _next_exchange(
     return next_exchange(raft.configuration, stable=stable, priorities=priorities)
 
 
-def _is_closed(raft: RaftState, voter: NodeId) -> bool:
-    """Whether a disconnected voter is unlikely to return soon, because it is a browser window.
+def _has_left(raft: RaftState, voter: NodeId) -> bool:
+    """Whether a disconnected voter is unlikely to return soon, because it is transient.
 
     People often close several in a row. A voter that a client has chosen keeps its place longer.
     """
-    return priority_of(raft, voter) < PROCESS and voter not in raft.configuration.chosen
+    return priority_of(raft, voter) < STABLE and voter not in raft.configuration.chosen
 
 
 def _is_available(raft: RaftState, leadership: Leadership, voter: NodeId) -> bool:
@@ -190,7 +191,7 @@ def _is_available(raft: RaftState, leadership: Leadership, voter: NodeId) -> boo
     )
 
 
-def _is_stable(raft: RaftState, learner: NodeId) -> bool:
+def _has_stayed(raft: RaftState, learner: NodeId) -> bool:
     """Whether a learner has been connected long enough not to be flapping."""
     return raft.connected_since[learner] <= raft.now - raft.config.replacement_timeout
 
@@ -223,10 +224,10 @@ def _declared(raft: RaftState, member: NodeId) -> Config | Header:
     return raft.config if member == raft.node_id else raft.headers.get(member, NO_HEADER)
 
 
-def _is_process(raft: RaftState, member: NodeId) -> bool:
-    """Whether a member has declared itself a process. An unknown one may be a window."""
+def _is_stable(raft: RaftState, member: NodeId) -> bool:
+    """Whether a member has declared itself stable. An unknown one may be transient."""
     is_known = member == raft.node_id or member in raft.headers
-    return is_known and priority_of(raft, member) >= PROCESS
+    return is_known and priority_of(raft, member) >= STABLE
 
 
 def _is_silent(raft: RaftState, leadership: Leadership, member: NodeId, seconds: float) -> bool:
@@ -253,7 +254,7 @@ def next_substitution(
     The lost ones become learners.
 
     :param caught_up: the learners that can become voters, best first
-    :param lost: the voters that are gone; a window counts even if it has only just left
+    :param lost: the voters that are gone; a transient one counts even if it has only just left
     """
     if configuration.is_joint:
         return None
@@ -262,16 +263,16 @@ def next_substitution(
     return _exchange(configuration, dict(zip(gone, ready, strict=False)))
 
 
-def next_without_windows(
-    configuration: Configuration, processes: Sequence[NodeId]
+def next_without_transient(
+    configuration: Configuration, stable: Sequence[NodeId]
 ) -> Configuration | None:
-    """Return the configuration in which only an odd number of these processes vote, or None.
+    """Return the configuration in which only an odd number of these members vote, or None.
 
     All other voters become learners, unless a client has chosen one of them.
 
-    :param processes: at least one, best first. All must be able to vote now
+    :param stable: at least one, best first. All must be able to vote now
     """
-    voters = processes if len(processes) % 2 else processes[:-1]
+    voters = stable if len(stable) % 2 else stable[:-1]
     demoted = set(configuration.voters).difference(voters)
     if configuration.is_joint or demoted.intersection(configuration.chosen):
         return None
@@ -297,7 +298,7 @@ def next_exchange(
     if not learners or not voters:
         return None
     best, worst = learners[0], voters[-1]
-    least = PROCESS if len(configuration.voters) == 1 else 0
+    least = STABLE if len(configuration.voters) == 1 else 0
     if priorities[best] <= priorities[worst] or priorities[best] < least:
         return None
     return _exchange(configuration, {worst: best})

@@ -45,7 +45,7 @@ def own_header(raft: RaftState) -> Header:
         raft.app,
         own_upgrade(raft),
         bool(raft.config.is_volatile),
-        raft.config.is_page,
+        raft.config.switch_immediately,
         raft.code.release == DRAFT,
     )
 

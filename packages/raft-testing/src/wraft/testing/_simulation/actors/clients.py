@@ -8,8 +8,8 @@ from random import Random
 from typing import Any
 
 from wraft.core import NodeId
-from wraft.core._state_machine.releases import releases_of
-from wraft.core._state_machine.sessions import Outcome
+from wraft.core._commands.outcomes import Outcome
+from wraft.core._release.catalog import releases_of
 from wraft.core._wire.messages import FAILED
 from wraft.core.errors import NoLeader, OutcomeUnknown, Overloaded, RaftError
 from wraft.testing._invariants.base import InvariantViolated

@@ -14,12 +14,8 @@ import msgspec
 
 from wraft.core import MsgpackDecoder, Refused
 from wraft.core.unstable import (
-    COMMAND,
-    CONFIGURATION,
-    NOOP,
-    Entry,
-    decode_configuration,
-    decode_session_commands,
+    DecodedEntry,
+    SessionCommands,
     latest_entries,
 )
 from wraft.transport.common import JsonDecoder
@@ -142,7 +138,7 @@ class ParentPage:
 def _report_of(presenter: Presenter) -> Report:
     room = presenter.room
     status = presenter.node.status()
-    entries = latest_entries(presenter.node, _SEARCHED_ENTRIES)
+    entries = latest_entries(presenter.node.host, _SEARCHED_ENTRIES)
     headline = presenter.document.window.document.querySelector("[data-headline]")
     error = status.error or ("" if status.connected else presenter.network.error(status))
     if error == UNREACHABLE and presenter.network.keepers is None:  # No window can be asleep.
@@ -165,38 +161,36 @@ def _report_of(presenter: Presenter) -> Report:
     )
 
 
-def log_rows(entries: Sequence[Entry], commit_index: int) -> list[LogRow]:
+def log_rows(entries: Sequence[DecodedEntry], commit_index: int) -> list[LogRow]:
     """Summarize each of the last entries in a few words, such as `add “milk”`."""
     rows = []
     next_sequence: dict[str, int] = {}
     for entry in entries:
-        if entry.kind == COMMAND:
-            command, text = _describe_commands(entry, next_sequence)
+        if entry.batch is not None:
+            command, text = _describe_commands(entry.batch, next_sequence)
         else:
             command, text = "", _describe_other(entry)
-        is_committed = entry.index <= commit_index
-        rows.append(LogRow(entry.index, entry.term, text[:_MAX_DESCRIPTION], command, is_committed))
+        is_committed = entry.position <= commit_index
+        rows.append(
+            LogRow(entry.position, entry.term, text[:_MAX_DESCRIPTION], command, is_committed)
+        )
     return rows[-_ENTRIES:]
 
 
-def _describe_other(entry: Entry) -> str:
-    if entry.kind == NOOP:
-        return "new leader"
-    if entry.kind != CONFIGURATION:
-        return "skipped"
-    configuration = decode_configuration(entry.data)
+def _describe_other(entry: DecodedEntry) -> str:
+    if (configuration := entry.configuration) is None:
+        return "skipped" if entry.is_skipped else "new leader"
     voters = len(configuration.voters)
     if configuration.is_joint:
         return f"voters: {len(configuration.outgoing)} → {voters}"
     return f"members: {len(configuration.members)}, voters: {voters}"
 
 
-def _describe_commands(entry: Entry, next_sequence: dict[str, int]) -> tuple[str, str]:
+def _describe_commands(batch: SessionCommands, next_sequence: dict[str, int]) -> tuple[str, str]:
     """Return the name of an entry's last new command, and a summary of the new ones.
 
     :param next_sequence: by client, the first number that no earlier entry has. This updates it
     """
-    batch = decode_session_commands(entry.data)
     if not batch.commands:
         return "", "timers"
     new = batch.commands[max(0, next_sequence.get(batch.client, 0) - batch.first) :]

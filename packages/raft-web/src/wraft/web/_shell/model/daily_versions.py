@@ -10,7 +10,7 @@ from itertools import count
 from typing import Any, Final
 
 from wraft.core import Status
-from wraft.core.unstable import Contents
+from wraft.core.host import Contents
 from wraft.storage.localstorage import QUOTA, Area, usage
 from wraft.storage.localstorage.unstable import keys_under
 from wraft.web._shell.storage.cluster_store import DAILY_VERSIONS, bookmarks_of, has_data

@@ -9,8 +9,9 @@ from typing import Any, Final, NamedTuple
 from msgspec import msgpack
 
 from wraft.core import Status
+from wraft.core.host import Contents
 from wraft.core.interfaces import SnapshotState
-from wraft.core.unstable import Contents, require_acyclic
+from wraft.core.unstable import require_acyclic
 from wraft.storage.localstorage import QUOTA
 from wraft.web._shell.storage.cluster_store import has_data
 

@@ -33,7 +33,7 @@ from msgspec import Struct, json
 
 from wraft.core import NoLeader, OperationRefused, RaftError, is_keeper
 from wraft.core.errors import MissingRelease, StateFailed, StorageFull, StorageInUse
-from wraft.core.unstable import CLOSED
+from wraft.core.host import CLOSED
 from wraft.transport.common import Kind, new_key
 from wraft.transport.common.unstable import key_bytes, kind_of
 from wraft.web._shell.model.lost_majority import is_majority_lost, members_of, needs_new_cluster
@@ -45,7 +45,7 @@ if TYPE_CHECKING:
     from wraft.core import Node, Status
     from wraft.storage.localstorage import Area
     from wraft.transport.keeper import KeeperTransport
-    from wraft.web._shell.model.copies import Copies
+    from wraft.web._shell.model.earlier_versions import EarlierVersions
     from wraft.web._shell.model.identity import Identity
     from wraft.web._shell.model.scheduler import Scheduler
     from wraft.web._shell.storage.cluster_store import Evict
@@ -122,7 +122,7 @@ class LinkRotation:
         scheduler: Scheduler,
         node: Node[Any],
         identity: Identity,
-        copies: Copies,
+        earlier_versions: EarlierVersions,
         *,
         keepers: KeeperTransport | None,
         keepers_of: Callable[[str], KeeperTransport],
@@ -130,14 +130,14 @@ class LinkRotation:
         restart: Callable[[Callable[[], Awaitable[None]]], None],
     ) -> None:
         self._scheduler = scheduler
-        self._store = store = copies.store
+        self._store = store = earlier_versions.store
         self._node = node
         self._identity = identity
         self._keepers = keepers
         self._keepers_of = keepers_of
         self._tab_area = tab_area
         self._restart = restart
-        self._copies = copies
+        self._earlier_versions = earlier_versions
         self.notes = store.load(LINK_NOTES, _Notes)
         if self.notes.adopted_by:
             self.note(adopted_by=set())
@@ -276,7 +276,7 @@ class LinkRotation:
         if CLOSED in admin.metadata:  # An earlier attempt may be using its key already.
             return
         deadline = time.monotonic() + _TIMEOUT  # The next check must include pending changes.
-        while any(one.error is None for one in node.queued) and time.monotonic() < deadline:  # noqa: ASYNC110  (the queue has no event)
+        while any(one.error is None for one in node.host.queued) and time.monotonic() < deadline:  # noqa: ASYNC110  (the queue has no event)
             await asyncio.sleep(_SETTLE_DELAY)
         try:  # The new link starts from a snapshot, and the old one cannot be reopened.
             await admin.backup(timeout=_TIMEOUT)
@@ -351,7 +351,9 @@ class LinkRotation:
 
     async def _adopt(self, old: ClusterStore) -> None:
         try:
-            fits = await self._copies.adopt(old, self.notes.earlier.get(_secret_of(old.key)))
+            fits = await self._earlier_versions.adopt(
+                old, self.notes.earlier.get(_secret_of(old.key))
+            )
         except MissingRelease:
             self.lacks_release = True
             return

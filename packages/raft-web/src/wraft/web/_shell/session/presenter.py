@@ -28,13 +28,13 @@ from wraft.web._shell.ui.screen import Facts, Screen, decide, recovery_notes
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status
-    from wraft.core.unstable import Contents
+    from wraft.core.host import Contents
     from wraft.transport.keeper.unstable import Platform
-    from wraft.web._shell.model.copies import Copies
+    from wraft.web._shell.model.earlier_versions import EarlierVersions
     from wraft.web._shell.session.network import Network
     from wraft.web._shell.session.room import MemberRoom
-    from wraft.web._shell.ui.copies import CopyDialogs
     from wraft.web._shell.ui.document import Document
+    from wraft.web._shell.ui.version_dialogs import VersionDialogs
     from wraft.web.app import Page
 
 
@@ -52,8 +52,8 @@ class Presenter:
         room: MemberRoom,
         network: Network,
         *,
-        copies: Copies,
-        copy_dialogs: CopyDialogs,
+        earlier_versions: EarlierVersions,
+        version_dialogs: VersionDialogs,
         evict: Evict,
         restart: Callable[[Callable[[], Awaitable[None]]], None],
         platform: Platform | None,
@@ -63,9 +63,9 @@ class Presenter:
         self.node = node
         self.room = room
         self.network = network
-        self.copies = copies
-        self.store = store = copies.store
-        self._copy_dialogs = copy_dialogs
+        self.earlier_versions = earlier_versions
+        self.store = store = earlier_versions.store
+        self._version_dialogs = version_dialogs
         self._evict = evict
         self._restart = lambda *decision: restart(partial(self._finish, *decision))
         self.keeping: Keeping | None = None
@@ -77,7 +77,7 @@ class Presenter:
             document,
             node,
             room.presence.identity,
-            copies,
+            earlier_versions,
             keepers=network.keepers,
             keepers_of=network.keepers_of,
             tab_area=document.window.sessionStorage,
@@ -94,14 +94,14 @@ class Presenter:
             restart=self._restart,
             local_space=self._local_space,
             with_names=room.presence.names.put_into,
-            keep_copy=lambda: copies.keep(room.salvage, "replaced"),
+            keep_copy=lambda: earlier_versions.keep(room.salvage, "replaced"),
             on_removed=partial(self.rotation.note, offers=True),
         )
         room.invite = self._invite
         room.open_menu = self.menu.open
         self._opens_links = bool(document.settings.entry) and not document.settings.is_demo
         """False with `join` and in the demo, whose pages open no restored version or owner link."""
-        self._deletions = Deletions(lambda: node.contents, copies.daily.keep)
+        self._deletions = Deletions(lambda: node.host.contents, earlier_versions.daily.keep)
         self._last_status: Status | None = None
         self._searching = Stopwatch()
         self._borrowed: BorrowedState | None = None
@@ -120,8 +120,8 @@ class Presenter:
         # With `join`, the app may show the link itself.
         self.rotation.is_address_private = is_new and bool(document.settings.entry)
         self.room.continue_changes()
-        self.copies.watch(node, partial(self._restart, AfterStop.REJOIN))
-        self._copy_dialogs.attach(self.room, on_add=self.rotation.succeed)
+        self.earlier_versions.watch(node, partial(self._restart, AfterStop.REJOIN))
+        self._version_dialogs.attach(self.room, on_add=self.rotation.succeed)
         # Its own copy is shown immediately, whoever else is here.
         if not (is_new or node.status().log.last_index):
             self._borrowed = BorrowedState(document, node.admin, self.page.make_state, self._borrow)
@@ -234,7 +234,7 @@ class Presenter:
 
     def _poll_versions(self, status: Status) -> None:
         if self._opens_links:
-            self.copies.poll(lambda: self.node.contents, status)
+            self.earlier_versions.poll(lambda: self.node.host.contents, status)
         if self._watches_deletions:
             self._deletions.poll(status)
 
@@ -295,7 +295,7 @@ class Presenter:
         is_gone = keeping is not None and keeping.is_gone(status, has_waited=has_waited)
         notice = keeping and connection.keeper_notice(keeping, status, noun, is_gone=is_gone)
         peers = {} if has_app else self.network.direct.stats()
-        versions = self.copies.set_aside() if link.left_behind else []
+        versions = self.earlier_versions.set_aside() if link.left_behind else []
         replacement = link.replacement(status)
         # With `join` there is no overview in which to find a newer link.
         seeks_link = bool(document.settings.entry) and (replacement == "closed" or has_waited)
@@ -362,7 +362,9 @@ class Presenter:
         banners = banners_view("Notices", screen.banners, self._actions())
         if self.document.settings.is_demo:
             return banners, bar_view(screen.saving, None)
-        versions = button("Earlier versions…", "earlier-versions", self._copy_dialogs.open_dialog)
+        versions = button(
+            "Earlier versions…", "earlier-versions", self._version_dialogs.open_dialog
+        )
         entries = (
             h.a(f"Your {facts.noun}s", href="#overview", data_testid="overview"),
             button("Your name and colour…", "edit-person", people.edit),
@@ -440,7 +442,7 @@ class Presenter:
         status = self.node.status()
         is_corrupt = status.node_id in status.comparison.corrupt_members
         is_behind = bool(status.state.error) or facts.is_outdated or not facts.has_app
-        self._copy_dialogs.save_file(self.room.salvage, may_be_wrong=is_corrupt or is_behind)
+        self._version_dialogs.save_file(self.room.salvage, may_be_wrong=is_corrupt or is_behind)
 
     async def _finish(self, after_stop: AfterStop, new_link: Kind | None = None) -> None:
         """Carry out what the user decided, now that the member has stopped."""

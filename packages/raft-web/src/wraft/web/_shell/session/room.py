@@ -22,8 +22,7 @@ from wraft.web._view.optimistic import OptimisticState, copy_contents
 from wraft.web.app import Commands, L
 
 if TYPE_CHECKING:
-    from wraft.core import QueuedCommand
-    from wraft.core.unstable import Contents
+    from wraft.core.host import Contents, QueuedCommand
     from wraft.web._shell.model.identity import Identity
     from wraft.web._shell.storage.cluster_store import ClusterStore
     from wraft.web._shell.ui.document import Document
@@ -154,10 +153,10 @@ class MemberRoom(BaseRoom):
         """The app has read `is_owner`, so its creator is told to keep the owner link."""
         self.presence = Presence(document, node, store, identity)
         self.people_bar = PeopleBar(document, self.presence)
-        self.pending = PendingChanges(document, lambda: (*node.queued, *(self._held or ())))
-        self.discard: Callable[..., None] = node.discard
-        self.submit = node.submit  # no method in between: it is called very often
-        self.submit_read = node.submit_read
+        self.pending = PendingChanges(document, lambda: (*node.host.queued, *(self._held or ())))
+        self.discard: Callable[..., None] = node.host.discard
+        self.submit = node.host.submit  # no method in between: it is called very often
+        self.submit_read = node.host.submit_read
         self.observe_events = node.observe_events
 
     def borrow(self, contents: Contents) -> None:
@@ -176,7 +175,9 @@ class MemberRoom(BaseRoom):
 
     def salvage(self) -> Contents:
         """Return everything that this device has: its whole log, and its pending changes."""
-        base, queued = (self.borrowed, self._node.queued) if self.borrowed else self._node.salvage()
+        base, queued = (
+            (self.borrowed, self._node.host.queued) if self.borrowed else self._node.host.salvage()
+        )
         return self._with_changes(base, self._as_changes(queued), OptimisticState()) or base
 
     def _with_changes(
@@ -193,7 +194,9 @@ class MemberRoom(BaseRoom):
         now = self._node.now()
         guess = partial(Guess, self.presence.people.me.id, now, is_owner=self.ownership.is_owner)
         return optimistic.of(
-            lambda: self._node.contents if base is None else copy_contents(base), changes, guess
+            lambda: self._node.host.contents if base is None else copy_contents(base),
+            changes,
+            guess,
         )
 
     @property
@@ -206,7 +209,7 @@ class MemberRoom(BaseRoom):
 
     @property
     def changes(self) -> Sequence[QueuedCommand | _HeldCommand]:
-        return self._as_changes(self._node.queued)
+        return self._as_changes(self._node.host.queued)
 
     def _as_changes(
         self, queued: Iterable[QueuedCommand]
@@ -216,14 +219,14 @@ class MemberRoom(BaseRoom):
 
     def continue_changes(self) -> None:
         """Report the failures of changes from before a reload. Call it once the node runs."""
-        for change in self._node.queued:
+        for change in self._node.host.queued:
             change.done = partial(self._on_earlier_end, change)
             change.done(None)  # It may have been refused while the node started.
 
     def _on_earlier_end(self, change: QueuedCommand, _result: object) -> None:
         """Nothing awaits the change any more, so an unreadable result does not matter."""
         if change.error is not None and change.is_obsolete:
-            self._node.discard(change)
+            self._node.host.discard(change)
             is_unknown = isinstance(change.error, OutcomeUnknown)
             self._document.messages.show(obsolete_change(change.command, is_unknown=is_unknown))
         else:
@@ -257,7 +260,7 @@ class MemberRoom(BaseRoom):
     def _enqueue(self, command: Any, done: Callable[[Any], None]) -> None:
         sender = self.presence.people.me.id
         if self._held is None:
-            self._node.enqueue(command, done, sender=sender, is_owner=self.ownership.is_owner)
+            self._node.host.enqueue(command, done, sender=sender, is_owner=self.ownership.is_owner)
         else:  # Check and copy it as the queue would, because the app may now clear its input.
             codec = Codec(self._node.state)
             data = codec.encode_command(command)
@@ -297,9 +300,9 @@ class MemberRoom(BaseRoom):
     def _on_end(self, outcome: Any, *, is_quiet: bool = False) -> None:
         if isinstance(outcome, RaftError):
             if not self._keeps_refused:
-                for change in self._node.queued:
+                for change in self._node.host.queued:
                     if change.error is outcome:
-                        self._node.discard(change)
+                        self._node.host.discard(change)
             if not (is_quiet and isinstance(outcome, Refused)):
                 self._on_failure(outcome)
 

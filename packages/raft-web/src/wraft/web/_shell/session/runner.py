@@ -11,16 +11,17 @@ from typing import TYPE_CHECKING, Any, Final
 
 from wraft.core import Config, Environment, Node, name_of
 from wraft.core.errors import StorageFailed, StorageInUse, Superseded
+from wraft.core.host import Advice
 from wraft.storage.localstorage import LocalStorage
 from wraft.transport.common import CombinedTransport, Kind, new_member_id
-from wraft.web._shell.model.copies import Copies
+from wraft.web._shell.model.earlier_versions import EarlierVersions
 from wraft.web._shell.model.identity import Identity
 from wraft.web._shell.session.network import Network
 from wraft.web._shell.session.presenter import Presenter
 from wraft.web._shell.session.room import MemberRoom
 from wraft.web._shell.storage.cluster_store import Evict, PendingChangeStore
-from wraft.web._shell.ui.copies import CopyDialogs
 from wraft.web._shell.ui.errors import NO_SPACE
+from wraft.web._shell.ui.version_dialogs import VersionDialogs
 from wraft.web.internals import Internals
 
 if TYPE_CHECKING:
@@ -71,8 +72,8 @@ class MemberRunner:
         self._evict = evict
         missing = page.options.missing_items
         draw = partial(document.draw, "old-version")
-        self._copies = Copies(document, store, page.make_state, missing, draw)
-        self._copy_dialogs = CopyDialogs(document, self._copies)
+        self._earlier_versions = EarlierVersions(document, store, page.make_state, missing, draw)
+        self._version_dialogs = VersionDialogs(document, self._earlier_versions)
         self._storage_loss: Exception | None = None
         self._on_close: list[Callable[[], object]] = []
         self._stop = asyncio.Event()
@@ -89,7 +90,7 @@ class MemberRunner:
         """
         store = self.store
         await store.recover()
-        self._copy_dialogs.draw()  # also if the member cannot start
+        self._version_dialogs.draw()  # also if the member cannot start
         member = identify_member(self._document.window, await store.find_member())
         presenter = await self._assemble(member, bootstrap=bootstrap)
         try:
@@ -107,9 +108,11 @@ class MemberRunner:
                 finally:
                     presenter.close()
                     self.presenter = None
-        except Superseded:  # The page ended before `Copies.watch` could finish the same steps.
+        except (
+            Superseded
+        ):  # The page ended before `EarlierVersions.watch` could finish the same steps.
             contents = await store.salvage(self._page.make_state(), None)
-            if contents is None or not self._copies.keep(lambda: contents, "cloned"):
+            if contents is None or not self._earlier_versions.keep(lambda: contents, "cloned"):
                 raise
             entered()
             self._restart_after(store.clear_member)
@@ -146,7 +149,9 @@ class MemberRunner:
             config=Config(
                 target_size=document.settings.target_size,
                 voter_priority=priority,
-                is_page=True,
+                # No operator can update pages in turn, or decide what to do after a replay.
+                switch_immediately=True,
+                accept_amended_replay=True,
                 thrifty_delay=0.025,
                 # A window that opens alone shows the entries up to its stored commit index. It may
                 # be killed, and a browser may drop what a page writes to disk while it closes.
@@ -157,8 +162,11 @@ class MemberRunner:
             queue=PendingChangeStore(
                 store, document.window.sessionStorage, self._on_fragile_changes
             ),
-            keep_corrupt=lambda _: self._copies.keep_corrupt(node.contents),
-            environment=Environment(checks=page.options.checks),
+            keep_corrupt=lambda _: self._earlier_versions.keep_corrupt(node.host.contents),
+            snapshot_on_exit=False,  # A page gets no time for it.
+            environment=Environment(
+                checks=page.options.checks, advice=Advice(closed="it continues under a new link")
+            ),
         )
         internals = Internals(
             node,
@@ -183,8 +191,8 @@ class MemberRunner:
             node,
             room,
             network,
-            copies=self._copies,
-            copy_dialogs=self._copy_dialogs,
+            earlier_versions=self._earlier_versions,
+            version_dialogs=self._version_dialogs,
             evict=self._evict,
             restart=self._restart_after,
             platform=self._platform,
@@ -206,7 +214,7 @@ class MemberRunner:
         for step in self._on_close:
             step()
         if self.presenter is not None:
-            self.presenter.node.halt(StorageInUse("another tab has taken over"))
+            self.presenter.node.host.halt(StorageInUse("another tab has taken over"))
 
     def stop(self) -> None:
         """Stop the member cleanly, so that `run` returns."""
@@ -233,7 +241,7 @@ class MemberRunner:
 
     def _stop_if_storage_lost(self) -> None:
         if self._storage_loss is not None and self.presenter is not None:
-            self.presenter.node.halt(StorageFailed(str(self._storage_loss)))
+            self.presenter.node.host.halt(StorageFailed(str(self._storage_loss)))
 
     def _restart_after(self, work: Callable[[], Awaitable[None]]) -> None:
         self._after_stop = self._after_stop or work  # The first decision counts.

@@ -11,8 +11,9 @@ from typing import TYPE_CHECKING, Any, Final, cast
 
 from wraft.core import RaftError, Refused, Role, Status, Viewer
 from wraft.core.errors import MissingRelease, WrongApp
+from wraft.core.host import Contents, Timeline
 from wraft.core.status import LogStatus
-from wraft.core.unstable import Contents, Level, Timeline
+from wraft.core.unstable import Level
 from wraft.storage.localstorage import Area
 from wraft.transport.keeper import SourceStatus, follow
 from wraft.web import html as h

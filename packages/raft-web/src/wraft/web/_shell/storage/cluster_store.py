@@ -26,9 +26,9 @@ from msgspec.structs import replace
 
 from wraft.core import Node, OperationRefused, Status, StorageError
 from wraft.core.errors import JournalDamaged, MissingRelease, StorageFull, Superseded
+from wraft.core.host import CLOSED, Contents
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.recovery import force_new_cluster
-from wraft.core.unstable import CLOSED, Contents
 from wraft.storage import indexeddb, localstorage
 from wraft.storage.indexeddb import Browser, IndexedDbStorage
 from wraft.storage.indexeddb.unstable import BACKUP, JOURNAL, SYNCED, journal_prefix
@@ -62,7 +62,7 @@ OWNERSHIP: Final = "raft-web-ownership/{app}/{name}"
 LINK_NOTES: Final = "raft-web-link/{app}/{name}"
 """What is left to do about a new link (`_shell.model.link_rotation`)."""
 OLD_VERSIONS: Final = "raft-web-old/{app}/{name}/"
-"""Followed by a number and a reason: a discarded state (`_shell.model.copies`)."""
+"""Followed by a number and a reason: a discarded state (`_shell.model.earlier_versions`)."""
 DAILY_VERSIONS: Final = "raft-web-daily/{app}/{name}/"
 """Followed by a Unix time: the state at that time (`_shell.model.daily_versions`)."""
 _SUBMITTED: Final = "raft-web-submitted/{app}/"
@@ -194,7 +194,7 @@ class ClusterStore:
                 raise MissingRelease(str(state.error), state.missing_release)
             closer = node.admin.metadata.get(CLOSED)
             is_continued = closer is not None and closer.decode("latin-1") == unless_closed_by
-            return None if is_continued else node.salvage()[0]
+            return None if is_continued else node.host.salvage()[0]
 
     @asynccontextmanager
     async def lock(self) -> AsyncIterator[None]:

@@ -17,19 +17,16 @@ from typing import Annotated, Any, Final
 
 import msgspec
 
+from wraft.core.host import MAX_METADATA_BYTES, Contents, Timeline, Timer
 from wraft.core.interfaces import SnapshotState
 from wraft.core.unstable import (
-    MAX_METADATA_BYTES,
-    Contents,
     Name,
     SchemaMismatch,
     StateDecoder,
-    Timeline,
-    Timer,
     export_json,
+    releases_of,
     require_acyclic,
     serializer_of,
-    stored_version,
 )
 from wraft.transport.common import JsonDecoder, Kind
 from wraft.transport.common.unstable import Count
@@ -66,7 +63,7 @@ def encode_file(app: str, contents: Contents, kind: Kind = Kind.DEVICES) -> str:
     now = timeline.now if 0 <= timeline.now <= _MAX_TIME else 0.0
     timers = {n: one for n, one in timeline.timers.items() if 0 < n < 2**52 and isfinite(one.when)}
     next_timer = max(timeline.next_timer % 2**52, max(timers, default=0) + 1)
-    head = app, stored_version(state), kind, now, next_timer, timers, people_in(metadata)
+    head = app, releases_of(type(state)).number, kind, now, next_timer, timers, people_in(metadata)
     if isinstance(state, SnapshotState):
         file = _File(*head, snapshot=state.snapshot())
     elif fields := _exact_json(state):
@@ -102,7 +99,7 @@ def decode_file(text: str, app: str, empty: Any) -> Contents:
     if file.app != app:
         other = file.app[:_MAX_QUOTED]
         raise BadFile(f"This file belongs to another app, “{other}”. Open it there.")
-    if file.release > stored_version(empty):
+    if file.release > releases_of(type(empty)).number:
         raise BadFile("A newer version of this page saved this file. Reload the page first.")
     if file.next_timer <= max(file.timers, default=0):
         raise BadFile("This file is damaged (`next_timer` is too low).")
@@ -136,7 +133,7 @@ def _decode_state(file: _File, empty: Any) -> Any:
     if file.snapshot is not None and isinstance(empty, SnapshotState):
         empty.restore(file.snapshot)
         return empty
-    decoder = StateDecoder(type(empty), stored_version(empty))
+    decoder = StateDecoder(type(empty), releases_of(type(empty)).number)
     if file.snapshot is not None:
         return decoder.decode(file.snapshot, file.release)
     fields = decoder.fit(JsonDecoder(Any).decode(bytes(file.state)), file.release)

@@ -6,7 +6,7 @@ from typing import Final
 
 import msgspec
 
-from wraft.core.unstable import MAX_METADATA_BYTES, MAX_NAME
+from wraft.core.host import MAX_METADATA_BYTES, MAX_NAME
 from wraft.transport.common import JsonDecoder
 
 PERSON: Final = "person:"

@@ -16,7 +16,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Final
 from urllib.parse import urlsplit
 
-from wraft.core import PROCESS, is_keeper
+from wraft.core import STABLE, is_keeper
 from wraft.transport.common import Kind, cluster_name
 from wraft.transport.common.unstable import kind_of
 from wraft.transport.keeper import Unsupported, view_key_of
@@ -407,7 +407,7 @@ def process_text(status: Status, noun: str) -> str:
     found = [
         one
         for one in members
-        if not is_keeper(one) and status.peers.voter_priorities.get(one, 0) >= PROCESS
+        if not is_keeper(one) and status.peers.voter_priorities.get(one, 0) >= STABLE
     ]
     if not found:
         return ""

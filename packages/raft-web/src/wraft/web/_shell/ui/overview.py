@@ -13,7 +13,7 @@ from wraft.storage.localstorage import Area, lock_member
 from wraft.transport.common import Durability, InvalidInvitationError, Kind
 from wraft.transport.common.unstable import durability_of, kind_of, parse_invitation
 from wraft.web import html as h
-from wraft.web._shell.model.copies import open_copy
+from wraft.web._shell.model.earlier_versions import open_copy
 from wraft.web._shell.model.link_rotation import choose_kind, has_newer_link
 from wraft.web._shell.model.ownership import Ownership
 from wraft.web._shell.page.urls import find_owner_secret, find_view_key, format_fragment

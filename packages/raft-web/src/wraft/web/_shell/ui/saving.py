@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from itertools import chain
 from typing import TYPE_CHECKING, Final
 
-from wraft.core import PROCESS, is_keeper
+from wraft.core import STABLE, is_keeper
 from wraft.core.errors import Removed
 from wraft.core.unstable import Level
 from wraft.web.app import Saving
@@ -44,7 +44,7 @@ class _Reach:
             electorates.append(set(status.configuration.outgoing))
         voters = {*status.voters, *status.configuration.outgoing}
         priorities = status.peers.voter_priorities
-        servers = {one for one in voters if is_keeper(one) or priorities.get(one, 0) >= PROCESS}
+        servers = {one for one in voters if is_keeper(one) or priorities.get(one, 0) >= STABLE}
         behind = {*status.peers.lagging_members, *status.recovery.recovering_members}
         self.members = {*voters, *status.learners}
         self.majority = max(len(one) // 2 + 1 for one in electorates)

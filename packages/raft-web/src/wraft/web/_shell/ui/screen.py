@@ -12,7 +12,7 @@ from wraft.core import RaftError, Role, Status, is_keeper
 from wraft.core.errors import Diverged, Removed, Superseded
 from wraft.core.unstable import Level
 from wraft.storage.localstorage import QUOTA as LOCAL_QUOTA
-from wraft.web._shell.model.copies import Reason, Version
+from wraft.web._shell.model.earlier_versions import Reason, Version
 from wraft.web._shell.model.link_rotation import Replacement
 from wraft.web._shell.storage.storage_manager import StorageEstimate
 from wraft.web._shell.ui.connection import UNREACHABLE

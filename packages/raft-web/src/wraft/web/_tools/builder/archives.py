@@ -35,7 +35,7 @@ PACKAGES: Final = "site-packages/"
 """Names in an archive are relative to the folder of the standard library. Wheels go here."""
 
 _HOST_ONLY: Final = (
-    "wraft/core/_releasing/",
+    "wraft/core/_release/authoring/",
     "wraft/web/_static/",
     "wraft/web/_tools/",
     "wraft/web/testing.py",

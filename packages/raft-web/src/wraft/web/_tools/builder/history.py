@@ -6,19 +6,15 @@ Any release that was committed or built may have been deployed, so stored data m
 from __future__ import annotations
 
 import json
-import re
 import subprocess
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
 from wraft.core.unstable import (
-    RELEASE_NAME,
     RELEASES,
     ReleaseError,
-    discard_releases,
-    discarded_in,
-    write_files,
+    ReleaseFolders,
 )
 from wraft.transport.common import JsonDecoder
 from wraft.web._tools.builder import BuildError, Say
@@ -27,16 +23,14 @@ from wraft.web._tools.builder.project import App
 RECORD: Final = "releases.json"
 """The file next to an app's page that has the files of its releases, by their paths in `src`."""
 
-_FILE: Final = re.compile(rf"(\w+/{RELEASES}/{RELEASE_NAME.pattern})(/\w+)+\.py")
-
 
 def record_of(app: App) -> str:
     """Return the content of `RECORD`."""
-    source = app.folder / "src"
-    paths = {path.relative_to(source).as_posix(): path for path in sorted(source.rglob("*.py"))}
-    return json.dumps(
-        {one: paths[one].read_text("utf-8") for one in filter(_FILE.fullmatch, paths)}
-    )
+    return json.dumps(_folders(app).files())
+
+
+def _folders(app: App) -> ReleaseFolders:
+    return ReleaseFolders(app.folder / "src")
 
 
 def check_history(app: App, site: Path | None, say: Say) -> None:
@@ -63,27 +57,18 @@ def release_command(app: App) -> str:
 
 def restore(app: App, sites: Sequence[Path], discard: Sequence[str], say: Say) -> None:
     """Restore lost releases from git and these sites, then discard those that match a pattern."""
-    source = app.folder / "src"
     lost = _lost_in_git(app, say)
     for site in sites:
         if not (site.is_file() or (site / app.name / RECORD).is_file()):
             raise BuildError(f"--from {site}: neither a site of {app.name} nor its {RECORD}")
         lost |= _lost_in_site(app, site)
-    write_files(source, lost)
+    _folders(app).restore(lost)
     for name in sorted({name.split("/")[2] for name in lost}):
         say(f"restored {name} of {app.name}")
-    copies = [one.parent for one in sorted(source.glob(f"*/{RELEASES}/*/__init__.py"))]
     try:
-        discard_releases(copies, discard, say)
+        _folders(app).discard(discard, say)
     except ReleaseError as error:
         raise BuildError(f"{app.name}: {error}") from error
-
-
-def _is_lost(app: App, file: str) -> bool:
-    if not (match := _FILE.fullmatch(file)):
-        return False
-    copy = app.folder / "src" / match[1]
-    return not (copy / "__init__.py").exists() and copy.name not in discarded_in(copy.parent)
 
 
 def _lost_in_site(app: App, site: Path) -> dict[str, str]:
@@ -92,7 +77,7 @@ def _lost_in_site(app: App, site: Path) -> dict[str, str]:
         files = JsonDecoder(dict[str, str]).decode(path.read_bytes()) if path.is_file() else {}
     except ValueError as error:
         raise BuildError(f"{path} is not a {RECORD} that a build wrote: {error}") from error
-    return {name: text for name, text in files.items() if _is_lost(app, name)}
+    return {name: text for name, text in files.items() if _folders(app).is_lost(name)}
 
 
 def _lost_in_git(app: App, say: Say) -> dict[str, str]:
@@ -124,7 +109,7 @@ def _lost_in_git(app: App, say: Say) -> dict[str, str]:
         for commit, *paths in map(str.splitlines, reversed(log.split("\0")[1:])):
             for path in paths:
                 folder, _, name = f"./{path}".rpartition("/src/")
-                if _is_lost(app, name) and is_ours(root / folder / "src", name):
+                if _folders(app).is_lost(name) and is_ours(root / folder / "src", name):
                     lost[name] = f"{commit}:{path}"
         return {name: git("show", blob) for name, blob in lost.items()}
     except (OSError, subprocess.CalledProcessError) as error:

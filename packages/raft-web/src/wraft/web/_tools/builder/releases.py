@@ -1,4 +1,4 @@
-"""Makes a release of an app whose State has changed: see `wraft.core._state_machine.releases`.
+"""Makes a release of an app whose State has changed: see `wraft.core._release.catalog`.
 
 This imports the app, so `inspection` runs it in another process.
 """
@@ -17,8 +17,8 @@ from wraft.core.unstable import (
     RELEASES,
     Mode,
     ReleaseError,
+    ReleaseFolders,
     release_state,
-    releases_in,
     releases_of,
 )
 from wraft.web._tools.builder import BuildError, Say
@@ -60,9 +60,11 @@ def make_release(app: App, say: Say, mode: Mode = "release") -> None:
 
 def _package_of(kind: type, source: Path) -> Path:
     package = source / kind.__module__.partition(".")[0]
-    for other in source.glob(f"*/{RELEASES}"):
-        if other.parent != package and releases_in(other):
-            raise BuildError(f"{other} has releases, so define the State in that package")
+    for other in ReleaseFolders(source).packages():
+        if other != package:
+            raise BuildError(
+                f"{other / RELEASES} has releases, so define the State in that package"
+            )
     if package.with_suffix(".py").is_file():
         raise BuildError(f"Releases need a package: move {package}.py to {package / '__init__.py'}")
     return package

@@ -20,7 +20,6 @@ from wraft.transport.common._cluster_key import (
     room_id,
     unescape,
 )
-from wraft.transport.common._combined import PartTransport
 from wraft.transport.common._decoding import MAX_COUNT, Count, is_too_deep
 from wraft.transport.common._events import Callbacks
 from wraft.transport.common._member_id import (

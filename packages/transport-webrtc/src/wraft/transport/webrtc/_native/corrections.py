@@ -55,6 +55,9 @@ class CorrectedAssociation(RTCSctpTransport):
         super()._data_channel_send(channel, data)
         # aiortc sends in a task, but a member that applies a backlog blocks the event loop, and
         # its heartbeats must leave meanwhile. Nothing in these coroutines ever waits.
+        #
+        # No upstream issue is known. Remove when aiortc can send while the event loop is blocked,
+        # or when a member no longer blocks it.
         with suppress(StopIteration):
             self._data_channel_flush().send(None)
         if not self._outbound_queue:
@@ -73,10 +76,13 @@ class CorrectedAssociation(RTCSctpTransport):
             self._cwnd = window
 
     async def _receive_sack_chunk(self, chunk: SackChunk) -> None:
+        # No upstream issue is known. Remove when we require aiortc 1.18.1, which respects the
+        # peer's window.
         await super()._receive_sack_chunk(chunk)
         self._cwnd = min(self._cwnd, MAX_IN_FLIGHT)
 
     def _update_rto(self, R: float) -> None:  # noqa: N803 - its name in aiortc and in the RFC
+        # No upstream issue is known. Remove when aiortc lets a caller set the minimum timeout.
         super()._update_rto(R)
         if self._srtt is not None and self._rttvar is not None:
             self._rto = max(_RTO_MIN, min(self._srtt + 4 * self._rttvar, SCTP_RTO_MAX))
@@ -84,6 +90,8 @@ class CorrectedAssociation(RTCSctpTransport):
     def _t3_expired(self) -> None:
         # Since 1.18.1, aiortc doubles the timeout each time. Under heavy packet loss, the pauses
         # grow until the peer closes the connection as silent. The congestion window still shrinks.
+        #
+        # No upstream issue is known. Remove when aiortc lets a caller disable the backoff.
         timeout = self._rto
         super()._t3_expired()
         self._rto = timeout
@@ -95,12 +103,16 @@ class CorrectedAssociation(RTCSctpTransport):
             # Treat the packet as lost. aiortc would let the error escape from a task, and the end
             # of the connection is reported elsewhere. DTLS raises its own error between its
             # shutdown and the change of its state.
+            #
+            # See aiortc/aiortc#1040. Remove when aiortc handles both errors in its own tasks.
             return
 
     def _mark_received(self, tsn: int) -> bool:
         is_duplicate: bool = super()._mark_received(tsn)
         # Before 1.18.1, aiortc sorts the chunks that came out of order by TSN. But a TSN starts
         # again at 0 after the highest one (RFC 1982), and then aiortc never acknowledges them.
+        #
+        # No upstream issue is known. Remove when we require aiortc 1.18.1.
         last, misordered = self._last_received_tsn, getattr(self, "_sack_misordered", None)
         assert last is not None, "the handshake has set it"
         while misordered and (tsn := (last + 1) % SCTP_TSN_MODULO) in misordered:
@@ -116,6 +128,8 @@ def fall_back_to_loopback(association: RTCSctpTransport) -> None:
     """Offer 127.0.0.1 if the machine has no other address, so that its members can still connect.
 
     aioice never gathers a loopback candidate, as RFC 8445, section 5.1.1.1, requires.
+
+    See aiortc/aioice#2. Remove when aiortc and aioice let a caller choose the local addresses.
     """
     ice: Any = association.transport.transport._connection
     gather = ice.get_component_candidates
@@ -136,6 +150,8 @@ class IceChecks:
     aioice doubles the pause before each retransmission, up to eight seconds (RFC 8489, section
     6.2.1). If the network comes back during such a pause, both ends wait. Browsers check more often
     than once a second, too.
+
+    No upstream issue is known. Remove when aiortc and aioice let a caller limit the pause.
 
     :param ice: the connection of aioice
     """
@@ -181,6 +197,9 @@ class SizeLimit(list[Any]):
     """aioice's list of sockets. Each one that is added drops oversized datagrams from then on.
 
     That is before it contacts a STUN server, which learns its port.
+
+    No upstream issue is known. Remove when aioice limits the size of a STUN message or parses it in
+    linear time.
     """
 
     @classmethod
@@ -210,6 +229,10 @@ class DatagramFilter:
     that looks like RTP closes the connection, and a forged DTLS record breaks the handshake.
 
     Make it when the connection has its sockets, and before the peer learns their addresses.
+
+    No upstream issue is known. Remove when aiortc ignores empty and oversized datagrams, and aioice
+    limits its candidate pairs and drops data from unverified addresses (0.15.1 drops it only from
+    unpaired ones).
     """
 
     def __init__(self, association: RTCSctpTransport) -> None:
@@ -265,7 +288,11 @@ ends."""
 
 
 def enlarge_buffers(sctp: RTCSctpTransport) -> None:
-    """Enlarge the receive buffers. Call it when the connection has its sockets."""
+    """Enlarge the receive buffers. Call it when the connection has its sockets.
+
+    See aiortc/aioice#55, which raised the size to only 256 KiB. Remove when aiortc and aioice let a
+    caller set it.
+    """
     for protocol in sctp.transport.transport._connection._protocols:
         opened = protocol.transport.get_extra_info("socket")
         if opened is not None:  # a relay has no socket of its own
@@ -279,6 +306,9 @@ async def close_connection(connection: RTCPeerConnection, sctp: RTCSctpTransport
     being made.
 
     Call it once, never cancel it, and wait for a negotiation in progress to finish first.
+
+    No upstream issue is known. Remove when aiortc's `close` releases all tasks and sockets in both
+    cases, and does not hang while the network is down.
     """
     closing = asyncio.create_task(connection.close())
     _, pending = await asyncio.wait({closing}, timeout=_CLOSE_TIMEOUT)

@@ -1,0 +1,331 @@
+"""Finds everything that is wrong with a State's class, so that one error can list it all.
+
+``Node``, ``Member``, ``Client`` and the test tools all use these checks, and therefore agree.
+"""
+
+import inspect
+import re
+from collections import deque
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import Field, is_dataclass
+from functools import cache
+from typing import Any, Final, get_origin, get_type_hints
+
+import msgspec
+
+from wraft.core._commands.methods import NEW_ID, UNBOUND, Method, commands_of, queries_of
+from wraft.core._commands.problems import (
+    Problem,
+    field_hints,
+    invalid_state,
+    is_storable,
+    type_problems,
+)
+from wraft.core._context import Context
+from wraft.core._values.annotations import IMPORT_ADVICE, HasFields, is_pydantic, types_in
+from wraft.core._values.coercions import is_exact_number
+from wraft.core._values.cycles import encode
+from wraft.core._values.equality import differing_fields, find_difference
+from wraft.core._values.serializer import serializer_of
+from wraft.core._values.structure import field_names
+from wraft.core._wire.decoding import MsgpackDecoder
+from wraft.core.errors import InvalidState
+from wraft.core.interfaces import SnapshotState, State
+
+
+def check_class(state: State) -> None:
+    """Check the declarations of a State, but not its values.
+
+    :raises InvalidState: it lists all problems
+    """
+    if problems := list(_declaration_problems(state)):
+        raise invalid_state(type(state), problems)
+
+
+def state_problems(state: State, *, may_have_data: bool) -> list[Problem]:
+    """Return the problems with a State's declarations and with its values."""
+    problems = list(_declaration_problems(state))
+    if _is_record(type(state)) and not isinstance(state, SnapshotState):
+        problems += _value_problems(state, may_have_data=may_have_data)
+    return problems
+
+
+def _declaration_problems(state: State) -> Iterator[Problem]:
+    if isinstance(state, type):
+        raise InvalidState(f"{state.__name__} is a class: pass an instance of it")
+    kind = type(state)
+    if is_pydantic(kind):
+        message = f"{kind.__name__} is a pydantic model: make it a msgspec.Struct or a dataclass"
+        yield Problem(kind, "", message)
+        return
+    attributes = getattr(state, "__dict__", {})
+    if not isinstance(state, SnapshotState):
+        yield from _attribute_problems(kind, attributes)
+        yield from _field_problems(kind)
+    for owner, name in _class_data(kind):
+        if name not in attributes:
+            yield Problem(
+                owner,
+                name,
+                f"{owner.__name__}.{name} belongs to the class, so all of its objects share it. "
+                "Make it an annotated field or assign it in __init__. If it is a constant, "
+                "annotate it as a ClassVar",
+            )
+    yield from _method_problems(kind)
+
+
+# --- fields ---------------------------------------------------------------------------------------
+
+_MISPLACED_DEFAULTS: Final = {
+    Field: "dataclasses.field, which works only in a dataclass: use msgspec.field",
+    type(msgspec.field()): "msgspec.field, which works only in a Struct: use dataclasses.field",
+    type(NEW_ID): "NEW_ID, which works only for a command's parameter: pass the id from there",
+}
+_EXAMPLE_TYPES: Final[dict[type, str]] = {
+    dict: "dict[str, str]",
+    list: "list[str]",
+    set: "set[str]",
+}
+
+
+def _is_record(kind: type) -> bool:
+    return issubclass(kind, msgspec.Struct) or is_dataclass(kind)
+
+
+def _attribute_problems(kind: type, attributes: dict[str, object]) -> Iterator[Problem]:
+    """Yield a problem if a snapshot of the fields would miss some of these attributes."""
+    name = kind.__name__
+    if _is_record(kind):
+        if others := sorted(attributes.keys() - field_names(kind)):
+            message = f"a snapshot of {name} contains its fields, and not {', '.join(others)}"
+            yield Problem(kind, "__post_init__", f"{message}: declare them with annotations")
+    elif hasattr(kind, "snapshot") or hasattr(kind, "restore"):
+        methods = "snapshot(self) -> bytes and restore(self, data: bytes) -> None"
+        yield Problem(kind, "", f"{name} cannot be saved: define both {methods}")
+    else:
+        fields = ", ".join(
+            f"{field}: {_EXAMPLE_TYPES.get(type(value), type(value).__name__)} = {value!r:.40}"
+            for field, value in attributes.items()
+        )
+        message = f"{name} cannot be saved: make it a msgspec.Struct, as in class {name}(Struct)"
+        if fields:
+            message += f", and replace __init__ with annotated fields, such as {fields}"
+        yield Problem(kind, "", message)
+
+
+@cache
+def _field_problems(kind: type) -> list[Problem]:
+    if not _is_record(kind) or issubclass(kind, SnapshotState):
+        return []
+    problems = [*type_problems(kind, kind, "", kind.__name__), *_default_problems(kind)]
+    if is_dataclass(kind):
+        is_frozen = vars(kind).get("__dataclass_params__") and kind.__dataclass_params__.frozen  # type: ignore[attr-defined]  # typeshed omits it
+    else:
+        is_frozen = issubclass(kind, msgspec.Struct) and kind.__struct_config__.frozen
+    if is_frozen:
+        message = f"{kind.__name__} is frozen, so no command could change it: remove frozen=True"
+        problems.append(Problem(kind, "", message))
+    return problems
+
+
+def _default_problems(kind: Any) -> Iterator[Problem]:
+    """Yield the defaults and attributes, anywhere in this type, that encoding would change.
+
+    With ``price: Decimal = 0``, a member that has loaded a snapshot would have a Decimal, and the
+    others an int. An int for a float is restored as it was, except in a dict key or a set item.
+    """
+    for node in types_in(kind):
+        if not isinstance(node, HasFields):
+            continue
+        owner = get_origin(node.cls) or node.cls
+        if isinstance(node, msgspec.inspect.DataclassType):
+            yield from _missing_decorators(owner)
+        for field in node.fields:
+            subject, default = f"{field.name} of {owner.__name__}", field.default
+            if advice := _MISPLACED_DEFAULTS.get(type(default)):
+                yield Problem(owner, field.name, f"{subject} uses {advice}")
+            if not isinstance(default, int | float | tuple):
+                continue
+            try:
+                loaded = msgspec.convert(default, get_type_hints(node.cls)[field.name])
+                is_changed = encode(loaded) != encode(default)
+            except (TypeError, NameError, KeyError, ValueError, OverflowError):
+                continue  # A default of an entirely wrong type is reported when it is saved.
+            if is_changed and (
+                find_difference(default, loaded, "", is_exact_number) or _is_hashed(node, kind)
+            ):
+                yield Problem(
+                    owner,
+                    field.name,
+                    f"{subject} has the default {default!r}, which becomes {loaded!r} whenever it "
+                    f"is stored and loaded: write {loaded!r}",
+                )
+
+
+def _is_hashed(part: HasFields, kind: Any) -> bool:
+    """Whether ``kind`` has this part inside a dict key or a set item."""
+    hashed: list[msgspec.inspect.Type] = []
+    for node in types_in(kind):
+        if isinstance(node, msgspec.inspect.DictType):
+            hashed += types_in(node.key_type)
+        elif isinstance(node, msgspec.inspect.SetType | msgspec.inspect.FrozenSetType):
+            hashed += types_in(node.item_type)
+    return any(node is part for node in hashed)
+
+
+def _missing_decorators(kind: type) -> Iterator[Problem]:
+    """Yield the annotations that look like fields of a dataclass, but are not."""
+    for base in kind.__mro__:
+        if "__dataclass_fields__" in vars(base) or "__attrs_attrs__" in vars(base):
+            continue
+        with suppress(NameError):
+            for name, annotation in inspect.get_annotations(base).items():
+                is_constant = "ClassVar" in str(annotation) or "Final" in str(annotation)
+                is_declared = name in field_names(kind) and not is_dataclass(base)
+                if not (is_constant or is_declared or hasattr(getattr(kind, name, 0), "__get__")):
+                    yield Problem(
+                        base,
+                        name,
+                        f"{base.__name__}.{name} is not a field, so it would not be stored: put "
+                        f"@dataclass above {base.__name__}",
+                    )
+
+
+@cache
+def _class_data(kind: type) -> list[tuple[type, str]]:
+    """Find ``items = []`` in a class: it looks like a field, but all copies would share it."""
+    records = msgspec.inspect.StructType, msgspec.inspect.DataclassType
+    kinds = [kind, *(node.cls for node in types_in(kind) if isinstance(node, records))]
+    bases = dict.fromkeys(base for one in kinds for base in (get_origin(one) or one).__mro__)
+    return [
+        (base, name)
+        for base in bases
+        for name, value in vars(base).items()
+        # Python and libraries keep their own data under names that end with an underscore.
+        if isinstance(value, list | dict | set | deque)
+        and not (name.endswith("_") or _is_constant(base, name))
+    ]
+
+
+def _is_constant(owner: type, name: str) -> bool:
+    if name.isupper():
+        return True
+    with suppress(NameError):
+        annotation = str([inspect.get_annotations(base).get(name) for base in owner.__mro__])
+        return "ClassVar" in annotation or "Final" in annotation
+    return True
+
+
+def _value_problems(state: State, *, may_have_data: bool) -> Iterator[Problem]:
+    kind = type(state)
+    if _field_problems(kind):
+        yield from _wrong_values(state)
+        return
+    try:
+        serializer_of(state)
+    except InvalidState as error:
+        field = re.match(rf"{kind.__name__}\.(\w+)", str(error))
+        yield from [*_wrong_values(state)] or [Problem(kind, field[1] if field else "", str(error))]
+    with suppress(TypeError):  # Its constructor needs arguments.
+        for name in differing_fields(kind() if may_have_data else state, kind()):
+            yield Problem(
+                kind,
+                name,
+                f"{kind.__name__}.{name} differs from that of a new {kind.__name__}(), but all "
+                "members must start from the same data. Create a new State for each start, and "
+                "give it its first data through constant defaults or a command",
+            )
+
+
+def _wrong_values(state: State) -> Iterator[Problem]:
+    """Yield each field whose value does not have the type of its annotation."""
+    kind = type(state)
+    for name, hint in field_hints(kind).items():
+        value = getattr(state, name, msgspec.UNSET)
+        if value is msgspec.UNSET or type(value) in _MISPLACED_DEFAULTS or not is_storable(hint):
+            continue
+        try:
+            MsgpackDecoder(hint).decode(encode(value))
+        except (TypeError, ValueError, OverflowError) as error:
+            remedy = "add `| None` to its annotation" if value is None else "correct its default"
+            message = f"{kind.__name__}.{name} cannot be saved ({error}): {remedy}"
+            yield Problem(kind, name, message)
+
+
+# --- methods --------------------------------------------------------------------------------------
+
+
+@cache
+def _method_problems(kind: type) -> list[Problem]:
+    commands = commands_of(kind)
+    misplaced = list(_misplaced_methods(kind))
+    problems = list(misplaced)
+    for method in (*commands.values(), *queries_of(kind).values()):
+        found = list(method.problems())
+        if not found and method.noun == "command":
+            found += _default_problems(method.call_type)
+        problems += found
+    name = kind.__name__
+    if commands and hasattr(kind, "apply") and "apply" not in commands:
+        problems.append(Problem(kind, "apply", f"{name} has both apply and @command: use one"))
+    elif not commands and callable(getattr(kind, "apply", None)):
+        problems += _apply_problems(kind)
+    elif not commands and not misplaced:
+        message = f"{name} has no commands: decorate its methods with @command"
+        problems.append(Problem(kind, "", message))
+    return problems
+
+
+def _misplaced_methods(kind: type) -> Iterator[Problem]:
+    """Yield the commands and queries that Python does not find under their names."""
+    found: dict[str, Method] = {}
+    for base in reversed(kind.__mro__):
+        for name, value in vars(base).items():
+            subject = f"{base.__name__}.{name}"
+            if isinstance(value, Method) and value.name != name:
+                yield Problem(base, name, f"{subject} is an alias of {value.name}: remove it")
+            elif isinstance(value, Method) and type(found.get(name, value)) is type(value):
+                found[name] = value
+            elif callable(value) and (base.__module__, f"{base.__qualname__}.{name}") in UNBOUND:
+                message = f"{subject} has a decorator above @command or @query: put it below"
+                yield Problem(base, name, message)
+            elif name in found:
+                noun = found[name].noun
+                yield Problem(base, name, f"{subject} hides a {noun}: add @{noun}")
+    # Python treats a method with the same name as a field as that field's default.
+    defaults = kind.__struct_defaults__ if issubclass(kind, msgspec.Struct) else ()
+    both = [value for value in defaults if isinstance(value, Method)]
+    if _is_record(kind):
+        both += [found[name] for name in field_names(kind) if name in found]
+    for method in both:
+        message = f"{kind.__name__}.{method.name} is a field and a {method.noun}: rename one"
+        yield Problem(kind, method.name, message)
+
+
+def _apply_problems(kind: Any) -> Iterator[Problem]:
+    apply, subject = kind.apply, f"{kind.__name__}.apply"
+    if inspect.iscoroutinefunction(apply) or inspect.isgeneratorfunction(apply):
+        yield Problem(kind, "apply", f"{subject} must be a plain function, without async or yield")
+    try:
+        hints = get_type_hints(apply)
+    except NameError as error:
+        message = f"the annotations of {subject} cannot be resolved ({error}): {IMPORT_ADVICE}"
+        yield Problem(kind, "apply", message)
+        return
+    parameters = list(inspect.signature(apply).parameters)[1:]
+    has_context = [hints.get(parameter) for parameter in parameters[1:]] == [Context]
+    if not has_context or parameters[0] not in hints or "return" not in hints:
+        yield Problem(
+            kind,
+            "apply",
+            f"{subject} must take a command and a context, with annotations: "
+            "def apply(self, command: MyCommand, context: Context) -> MyResult. "
+            "Or replace it with @command methods",
+        )
+    for name, hint in hints.items():
+        if hint is not Context:
+            part = "the result" if name == "return" else "the command"
+            yield from type_problems(hint, kind, "apply", f"{part} of {subject}")
+    if parameters and parameters[0] in hints:
+        yield from _default_problems(hints[parameters[0]])

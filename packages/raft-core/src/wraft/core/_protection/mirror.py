@@ -1,0 +1,162 @@
+"""The State that a program sees, which follows a private State that no program can reach.
+
+Results, snapshots, digests, backups and exports all come from the private State, so a change made
+outside a command stays in the mirror, where ``check`` finds it and undoes it. The mirror repeats
+each command immediately. Rebuilding it on demand would pause the member for much longer.
+"""
+
+import logging
+from collections.abc import Callable
+from contextlib import suppress
+from copy import deepcopy
+from math import inf
+from typing import Any, Final
+
+from wraft.core._commands import check_class, types_of_apply
+from wraft.core._context import Context
+from wraft.core._pace import Pace, long_step
+from wraft.core._protection.shared_globals import Sharing
+from wraft.core._values.copying import copy_into, copy_of
+from wraft.core._values.cycles import encode
+from wraft.core._values.equality import compare_alike, differing_fields
+from wraft.core._values.schema import CommandDecoder
+from wraft.core._values.serializer import serializer_of
+from wraft.core.errors import InvalidState
+from wraft.core.interfaces import ComparedState, SnapshotState, State
+
+_log = logging.getLogger("wraft.core")
+
+_BYTES_PER_SECOND: Final = 1_000_000
+"""Limits ``check_if_due`` to about 1% of the time."""
+_MIN_BYTES: Final = 500
+_SLOW_FACTOR: Final = 10
+"""How much longer a check takes if the encodings differ."""
+
+
+def private_copy(state: State) -> State:
+    """Return the State to run: a copy, or ``state`` itself if it declares ``mirror = False``.
+
+    :raises InvalidState: it is unusable, or cannot be copied
+    """
+    check_class(state)
+    serializer_of(state)
+    name = type(state).__name__
+    if getattr(type(state), "mirror", True) is False:
+        return state
+    try:
+        return deepcopy(state) if isinstance(state, SnapshotState) else copy_of(state)
+    except Exception as error:
+        raise InvalidState(
+            f"{name} cannot be copied ({error}): keep only data in it, and write to files or "
+            "connections from `Node.observe_applied`. If it must hold such an object, add "
+            "`mirror = False` to its class"
+        ) from error
+
+
+class Mirror:
+    """Keeps ``state`` equal to ``private``. No method raises, or a command would appear to fail."""
+
+    def __init__(
+        self,
+        state: State,
+        private: State,
+        sharing: Sharing,
+        on_progress: Callable[[], None],
+        on_differs: Callable[[], None],
+    ) -> None:
+        self.state = state
+        self.undone: str | None = None
+        """A description of the latest difference that was undone."""
+        self.on_undone: Callable[[str], None] = _log.error
+        """Called when ``undone`` changes."""
+        self._on_differs = on_differs
+        """Called before any difference is undone."""
+        self._on_progress = on_progress
+        """See ``Observers.on_progress``."""
+        self.due = -inf
+        """When ``check_if_due`` will check again."""
+        self._private = private
+        commands = types_of_apply(state)[0]
+        self._commands = CommandDecoder[Any](commands, type(state))
+        self._apply = sharing.apply_function(state, repeats=True)
+        self._bytes = 0
+        """The cost of the latest check."""
+        # Before Python 3.12, testing for a protocol takes longer than checking a small State.
+        self._is_custom = isinstance(state, SnapshotState)
+        if not self._is_custom:
+            self.reload()  # A default may be a global.
+
+    def apply(
+        self, command: Any, data: bytes, context: Context, *, has_failed: bool = False
+    ) -> None:
+        """Repeat a command. Repeat one that has failed only if it was not rolled back."""
+        try:
+            if command.__class__ not in self._commands.immutable:
+                command = self._commands.decode(data)
+            self._apply(command, context)
+        except Exception:  # noqa: BLE001 - the user's code
+            if not has_failed:
+                self.check()
+
+    def reload(self) -> None:
+        """Copy the private State into the same object, which the program may hold."""
+        try:
+            copy_into(self.state, self._private, self._on_progress)
+        except Exception:  # noqa: BLE001 - the user's code
+            _log.exception("the state cannot be copied, so `Node.state` is out of date")
+
+    def check_if_due(self, now: float) -> bool:
+        """Like ``check``, unless the checks of the last second have used up their share."""
+        if now < self.due:
+            return False
+        was_undone = self.check()
+        self.due = max(self.due, now - 1) + max(self._bytes, _MIN_BYTES) / _BYTES_PER_SECOND
+        return was_undone
+
+    def check(self) -> bool:
+        """Undo and report any difference. Return whether there was one."""
+        with long_step(self._on_progress) as pace:
+            return self._check(pace)
+
+    def _check(self, pace: Pace) -> bool:
+        state, private = self.state, self._private
+        self._bytes = _BYTES_PER_SECOND // _SLOW_FACTOR  # in case that it cannot be encoded
+        data = None
+        with suppress(Exception):  # The user's code or values.
+            data = self._encode(private)
+            self._bytes = len(data)
+            pace.add_bytes(data)
+            if data == self._encode(state):
+                return False
+        self._bytes *= _SLOW_FACTOR
+        is_custom = self._is_custom
+        changed = name = type(state).__name__
+        if not is_custom:
+            changed = ", ".join(f"{name}.{one}" for one in differing_fields(state, private, pace))
+        if not changed or (is_custom and data is None):
+            return False
+        # Custom snapshots may differ for equal states, and so may values that cannot be encoded.
+        is_certain = not is_custom and data is not None
+        if isinstance(state, ComparedState) and isinstance(private, ComparedState):
+            with suppress(Exception):  # The user's code.
+                is_certain = not compare_alike(state, private, pace)
+        with suppress(Exception):  # The user's values.
+            self._on_differs()
+        self.reload()
+        if is_certain:
+            self._report(changed)
+        return is_certain
+
+    def _encode(self, state: Any) -> bytes:
+        data: bytes = state.snapshot() if self._is_custom else encode(state)
+        return data
+
+    def _report(self, changed: str) -> None:
+        message = (
+            f"{changed} was changed outside a command, which has been undone, or a command depends "
+            "on a clock, random numbers or a global that it changes. Change the state only through "
+            "deterministic commands, and copy a value before you sort or edit it"
+        )
+        if message != self.undone:
+            self.undone = message
+            self.on_undone(message)

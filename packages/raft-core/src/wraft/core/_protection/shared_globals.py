@@ -1,0 +1,357 @@
+"""Keeps the copies of a State from sharing objects through their module.
+
+After ``self.items = DEFAULTS``, all copies in a process would hold the same list, and append each
+later item once for each of them. Searching the State after every command would be too slow, but a
+command that stores a global changes its reference count, and the State then gets a copy instead.
+
+A command that stores one global in two places fails. A change to one place would have affected the
+other too, and cannot be detected afterwards: a transfer between them leaves the global as it was.
+
+Counting misses the globals that cannot be found, and it only samples the rows of large tables. So
+``Sharing.check`` searches the State itself before it is saved.
+"""
+
+import gc
+import logging
+import sys
+from collections import Counter
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
+from enum import Enum
+from functools import cache, cached_property
+from itertools import compress, islice
+from types import ModuleType
+from typing import Any, Final, TypeAlias
+
+from msgspec import inspect
+
+from wraft.core._commands import apply_function, clear_locals, types_of_apply
+from wraft.core._context import Context
+from wraft.core._pace import Pace, long_step
+from wraft.core._protection.global_data import SMALL, GlobalData, References
+from wraft.core._values.coercions import ValueChanged
+from wraft.core._values.copying import copy_into, copy_of
+from wraft.core._values.structure import (
+    HELD_ONCE,
+    columns_of,
+    field_names,
+    field_setter,
+    has_fields,
+    is_hashable,
+    of_class,
+)
+from wraft.core.interfaces import SnapshotState, State
+
+_log = logging.getLogger("wraft.core")
+
+_FIRST_RUNS: Final = 8
+_NEWEST_ITEMS: Final = 16
+_REMEDY: Final = "Store copy.deepcopy(...) of it, or make it and everything in it immutable"
+_SCALARS: Final = (
+    inspect.StrType,
+    inspect.IntType,
+    inspect.FloatType,
+    inspect.BoolType,
+    inspect.BytesType,
+    inspect.EnumType,
+    inspect.DateTimeType,
+    inspect.DecimalType,
+)
+
+
+Apply: TypeAlias = Callable[[Any, Context], Any]
+Wrapper: TypeAlias = Callable[[Apply], Apply]
+
+
+def unwrapped(apply: Apply) -> Apply:
+    """The ``Wrapper`` that changes nothing."""
+    return apply
+
+
+class SharedObject(ValueChanged):
+    """A State holds a global that commands may have modified once for each of its copies."""
+
+
+class Sharing:
+    """Gives each copy of a State its own copy of the globals that commands store in it.
+
+    :param wrap_repeats: see ``StateMachine``
+    """
+
+    def __init__(
+        self,
+        state: State,
+        on_progress: Callable[[], None] = lambda: None,
+        wrap_repeats: Wrapper = unwrapped,
+    ) -> None:
+        self._wrap_repeats = wrap_repeats
+        self._on_progress = on_progress
+        self.on_unreliable: Callable[[str], None] = _warn
+        """Called if a command stores a row of a large table or a cache, which a member may miss."""
+        self.error: str | None = None
+        """Why the data may be wrong. Removing the shared object does not make it right."""
+        self._kind: Any = type(state)
+        self._commands = types_of_apply(state)[0]
+        self._states: set[int] = set()
+        self._runs = Counter[type]()
+        self._storing: dict[type, bool] = {}
+        """The commands that have stored a global, and whether only sampling finds it."""
+        self._has_missed = False
+
+    @cached_property
+    def _globals(self) -> GlobalData:
+        with long_step(self._on_progress) as pace:
+            return GlobalData(self._kind, self._commands, self._states, pace)
+
+    def apply_function(
+        self, state: State, *, repeats: bool = False
+    ) -> Callable[[Any, Context], Any]:
+        """Return ``apply`` for one copy. A State whose code uses no mutable global pays nothing.
+
+        :param repeats: it only repeats commands that another copy has applied
+        """
+        apply = apply_function(state)
+        if repeats:
+            apply = self._wrap_repeats(apply)
+        if not _uses_globals(self._kind, self._commands):
+            return apply
+        if not self._runs:
+            self._states.add(id(state))
+
+        def apply_and_detach(command: Any, context: Context) -> Any:
+            kind = type(command)
+            if repeats and kind not in self._storing:
+                return apply(command, context)
+            with_large = self._storing.get(kind) or (not repeats and self._is_sampled(kind))
+            self._globals.search_caches(with_large=with_large)
+            references = References(self._globals.objects(with_large=with_large))
+            is_stored_twice = False
+            try:
+                result = apply(command, context)
+                if result is not None and references.have_grown():
+                    result = copy_of(result)
+            except Exception as error:
+                if references.have_grown():
+                    clear_locals(error)
+                raise
+            finally:
+                cached = self._globals.search_caches(with_large=with_large)
+                if cached or references.have_grown():
+                    is_stored_twice = self._detach(state, kind, references, cached)
+            if is_stored_twice:
+                raise ValueError(
+                    f"{kind.__name__} stores the same mutable global in two places, so a change to "
+                    f"one would also change the other. {_REMEDY}"
+                )
+            return result
+
+        return apply_and_detach
+
+    def check(self, state: State, copies: Sequence[State]) -> None:
+        """Search a State for the globals that counting has missed, and replace them with copies.
+
+        :raises SharedObject: a command has modified one, or may have
+        """
+        is_custom = isinstance(state, SnapshotState)  # Its copies may share what it does not save.
+        if self.error is None and (self._runs or not is_custom):
+            held = _held_elsewhere(state, self._on_progress)
+            unknown = {id(one): name for name, one in held if one not in self._globals}
+            if unknown and not is_custom:
+                self._require_separate(unknown, copies)
+            if known := [(name, one) for name, one in held if one in self._globals]:
+                self._require_unchanged(known)
+                if not self._globals.are_always_counted(one for _, one in known):
+                    self._has_missed = True
+                    self._report_row(f"{known[0][0]} holds")
+                for each in state, *copies:
+                    copy_into(each, each, self._on_progress)
+        if self.error is not None:
+            raise SharedObject(self.error)
+
+    def _require_separate(self, unknown: dict[int, str], copies: Sequence[State]) -> None:
+        """Fail if a copy also holds one of these objects, each given as its id and its field."""
+        for other in copies:
+            for _, one in _held_elsewhere(other, self._on_progress):
+                if id(one) in unknown and not is_hashable(one):
+                    self._fail(unknown[id(one)])
+
+    def _is_sampled(self, command: type) -> bool:
+        """Count large tables in a command's first runs, and then ever more rarely."""
+        self._runs[command] = runs = self._runs[command] + 1
+        is_power_of_two = runs.bit_count() == 1
+        return runs <= _FIRST_RUNS or is_power_of_two or self._has_missed
+
+    def _detach(
+        self, state: State, command: type, references: References, cached: list[object]
+    ) -> bool:
+        """Replace the globals that a command has stored, and undo what it then did to them.
+
+        Returns whether it has stored one of them twice.
+        """
+        data = self._globals
+        suspects = set(map(id, data.with_parts(references.grown() + cached)))
+        places = _replace_newest(state, suspects)
+        if cached or references.have_grown():
+            held = [pair for pair in _held_elsewhere(state, self._on_progress) if pair[1] in data]
+            if found := suspects.intersection(id(one) for _, one in held):
+                self._require_unchanged(pair for pair in held if id(pair[1]) not in found)
+                _warn(f"{command.__name__} stores a global, which is slow to find. {_REMEDY}")
+                places += _count_places(state, found, self._on_progress)
+                with suppress(TypeError, ValueError):  # The next snapshot reports it.
+                    copy_into(state, state, self._on_progress)
+        if not places:
+            return False
+        stored = set(places)
+        originals = references.select(stored) + [one for one in cached if id(one) in stored]
+        for one in filter(data.has_changed, data.with_parts(originals)):
+            data.restore(one)
+        data.forget_cached(stored.intersection(map(id, cached)))
+        self._storing.setdefault(command, False)
+        if not data.are_always_counted(originals):
+            self._storing[command] = True
+            self._report_row(f"{command.__name__} stores")
+        return self._overlap(places)
+
+    def _overlap(self, places: Counter[int]) -> bool:
+        """Whether two places held the same object. Ignores large tables, which members sample."""
+        parts = Counter[int]()
+        for one in self._globals.objects(with_large=False):
+            if id(one) in places:
+                for part in self._globals.with_parts([one]):
+                    parts[id(part)] += places[id(one)]
+        return any(count > 1 for count in parts.values())
+
+    def _report_row(self, subject: str) -> None:
+        self.on_unreliable(
+            f"{subject} a mutable part of a large global table or a cache, which members notice "
+            f"only slowly and unreliably. {_REMEDY}"
+        )
+
+    def _require_unchanged(self, held: Iterable[tuple[str, object]]) -> None:
+        for name, one in held:
+            if self._globals.has_changed(one):
+                self._fail(name)
+
+    def _fail(self, field: str) -> None:
+        self.error = self.error or (
+            f"{field} shares an object with a global, so each change to it may have been applied "
+            f"several times, and the state is not saved. The log is intact. {_REMEDY}, run `wraft "
+            "release --amend`, and restart"
+        )
+
+
+@cache
+def _uses_globals(kind: type, commands: Any) -> bool:
+    return bool(GlobalData(kind, commands, (), Pace()))
+
+
+@cache
+def _warn(message: str) -> None:
+    _log.warning("%s", message)
+
+
+def _replace_newest(state: State, ids: set[int]) -> Counter[int]:
+    """Replace these objects with copies where commands usually put them, and count the places.
+
+    Only the ends of lists and dicts are searched, so the State's size does not matter.
+    """
+    found = Counter[int]()
+    holders: list[Any] = [state]
+    for holder in islice(holders, SMALL):
+        for key, value in _newest_in(holder):
+            if id(value) in ids:
+                found[id(value)] += 1
+                if type(holder) in (list, dict):
+                    holder[key] = copy_of(value)
+                else:
+                    field_setter(type(holder))(holder, key, copy_of(value))
+            elif _may_hold_objects(value.__class__):
+                holders.append(value)
+    return found
+
+
+def _count_places(state: State, ids: set[int], on_progress: Callable[[], None]) -> Counter[int]:
+    """Count the places in a whole State that hold these objects, without looking inside them."""
+    found, seen = Counter[int](), set[int]()
+    holders: list[object] = [state]
+    with long_step(on_progress) as pace:
+        while holders:
+            for value in gc.get_referents(holders.pop()):
+                pace.add()
+                if id(value) in ids:
+                    found[id(value)] += 1
+                elif _may_hold_objects(value.__class__) and id(value) not in seen:
+                    seen.add(id(value))
+                    holders.append(value)
+    return found
+
+
+def _newest_in(holder: Any) -> list[tuple[Any, Any]]:
+    if type(holder) is dict:
+        return list(islice(reversed(holder.items()), _NEWEST_ITEMS))
+    if type(holder) is list:
+        return list(zip(range(-1, -_NEWEST_ITEMS - 1, -1), reversed(holder), strict=False))
+    names = _nested_fields(holder.__class__) if has_fields(type(holder)) else ()
+    return [(name, getattr(holder, name, None)) for name in names]
+
+
+def _held_elsewhere(state: Any, on_progress: Callable[[], None]) -> list[tuple[str, object]]:
+    """Return the objects in a State that something else refers to as well, each with its field."""
+    title = type(state).__name__
+    with long_step(on_progress) as pace:
+        if isinstance(state, SnapshotState):
+            return [(title, one) for one in _search(gc.get_referents(state), pace)]
+        return [
+            (f"{title}.{name}", one)
+            for name in _nested_fields(state.__class__)
+            for one in _search([getattr(state, name, None)], pace)
+        ]
+
+
+def _search(roots: list[Any], pace: Pace) -> Iterable[object]:
+    """Search values of one type together, which leaves the work to C."""
+    found: dict[int, object] = {}
+    todo = [roots]
+    while todo:
+        column = todo.pop()
+        pace.add(len(column))
+        kinds: set[Any] = set(map(type, column))
+        for kind in filter(_may_hold_objects, kinds):
+            if len(kinds) > 1:
+                todo.append(of_class(kind, column))
+                continue
+            if kind.__hash__ not in (None, object.__hash__) and is_hashable(tuple(column)):
+                continue  # Immutable values may be shared.
+            if max(map(sys.getrefcount, column)) > HELD_ONCE:
+                counts = list(map(sys.getrefcount, column))
+                shared = {id(one): one for one in compress(column, map(HELD_ONCE.__lt__, counts))}
+                column = list(compress(column, map(HELD_ONCE.__ge__, counts)))
+                column += [one for key, one in shared.items() if key not in found]  # Ends cycles.
+                found |= shared
+            todo += _columns_in(kind, column)
+    return found.values()
+
+
+def _columns_in(kind: Any, values: list[Any]) -> list[list[Any]]:
+    """Return the parts that may be mutable. A custom State may hold objects of any class."""
+    if issubclass(kind, dict | set) or has_fields(kind):
+        with suppress(AttributeError):  # A field was deleted.
+            return list(map(list, columns_of(kind, values, names=_nested_fields, hashed=False)))
+    return [gc.get_referents(*values)]
+
+
+@cache
+def _may_hold_objects(kind: Any) -> bool:
+    if kind.__hash__ is None or issubclass(kind, tuple) or has_fields(kind):
+        return not issubclass(kind, Enum)
+    is_standard = kind.__module__.partition(".")[0] in sys.stdlib_module_names
+    return not (is_standard or issubclass(kind, type | Enum | ModuleType))
+
+
+@cache
+def _nested_fields(kind: type) -> tuple[str, ...]:
+    """Return the fields whose annotation allows a mutable value."""
+    with suppress(TypeError, NameError):  # A State with its own snapshots may use any type.
+        fields = getattr(inspect.type_info(kind), "fields", ())
+        return tuple(field.name for field in fields if not isinstance(field.type, _SCALARS))
+    return field_names(kind)

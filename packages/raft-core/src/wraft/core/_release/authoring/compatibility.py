@@ -1,0 +1,456 @@
+"""Checks that a new release can load the data of all earlier ones.
+
+No real data is needed, because examples covering every field are generated from the types.
+"""
+
+# ruff: noqa: TID251 - it decodes only what it has encoded
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from typing import Any, Final, NamedTuple
+
+import msgspec
+from msgspec import DecodeError, ValidationError, inspect, msgpack
+
+from wraft.core._commands import commands_of, queries_of, types_of_apply
+from wraft.core._protection.determinism.repetition import check_migrate
+from wraft.core._release.authoring import ReleaseError, Say
+from wraft.core._release.authoring.steps import check_steps, converts_again
+from wraft.core._release.catalog import app_name_of_class
+from wraft.core._values.annotations import HasFields, is_array, types_in
+from wraft.core._values.equality import difference, state_difference
+from wraft.core._values.schema import (
+    CommandDecoder,
+    SchemaMismatch,
+    StateDecoder,
+    as_key,
+    decode_builtins,
+)
+from wraft.core.interfaces import SnapshotState
+
+_MIGRATE: Final = """. For example:
+
+    @staticmethod
+    def migrate(data: dict, version: int) -> dict:
+        if version < {}:
+            data["new_name"] = data.pop("old_name")
+        return data
+"""
+
+_MIGRATE_COMMAND: Final = """. Convert it, or return None to drop it. For example:
+
+    @staticmethod
+    def migrate_command(command: dict, version: int) -> dict | None:
+        if version < {} and command["type"] == "add":
+            command["new_name"] = command.pop("old_name")
+        return command
+"""
+
+_PLAIN: Final[dict[type, Any]] = {
+    inspect.BoolType: True,
+    inspect.BytesType: "YQ==",
+    inspect.ByteArrayType: "YQ==",
+    inspect.DateType: "2000-01-01",
+    inspect.TimeType: "00:00:00",
+    inspect.TimeDeltaType: "PT1S",
+    inspect.DecimalType: "1.5",
+    inspect.UUIDType: "00000000-0000-0000-0000-000000000001",
+}
+
+
+class Loaded(NamedTuple):
+    """An imported release."""
+
+    number: int
+    state: Any
+    """Its empty state."""
+
+
+def check_migration(releases: Sequence[Loaded], release: Loaded, say: Say) -> None:
+    """Check a release against those with a lower number.
+
+    :raises ReleaseError: existing data or timers would be lost, or be converted wrongly
+    """
+    number = release.number
+    new = release.state
+    kind = type(release.state)
+    earlier = [one for one in reversed(releases) if one.number < number]
+    for old in earlier:
+        _compare_types(old.state, new)
+        _compare_enums(old.state, new)
+        warn: Say = say if old.number == earlier[0].number else lambda _: None
+        _check_commands(old, new, warn)
+        _warn_of_clients(old, kind, warn)
+    if hasattr(kind, "migrate_command"):
+        _check_current_commands(release)
+    if not isinstance(new, SnapshotState):  # Its `restore` reads a format that only the app knows.
+        _check_data(earlier, release, say)
+    check_steps(kind, number, [type(one.state) for one in _latest(earlier, number)], say)
+
+
+def _check_data(earlier: Sequence[Loaded], release: Loaded, say: Say) -> None:
+    number, new = release
+    kind = type(new)
+    for old in earlier:
+        if hasattr(kind, "migrate"):
+            _check_determinism(kind, old.state, old.number)
+        _check_states(old.state, old.number, StateDecoder(kind, number), say)
+    for previous in _latest(earlier, number):
+        for old in _latest(earlier, previous.number):
+            _compare_routes(old, previous, release, say)
+    for data, _ in _states(new):  # as the next release will
+        with suppress(SchemaMismatch):
+            migrated = StateDecoder(kind, number + 1).fit(decode_builtins(data), number)
+            if migrated == decode_builtins(data):
+                continue
+        raise converts_again(f"{kind.__name__}.migrate", number)
+
+
+def _check_current_commands(release: Loaded) -> None:
+    """The next release will pass the commands of this one to ``migrate_command``."""
+    for command, _ in _commands(types_of_apply(release.state)[0]):
+        data = msgpack.encode(command)
+        try:
+            converted = release.state.migrate_command(decode_builtins(data), release.number)
+        except ValueError:
+            continue  # It rejects made-up values.
+        except Exception:  # noqa: BLE001 - the user's code, whose exceptions drop the command
+            converted = None
+        if converted != decode_builtins(data):
+            raise converts_again(f"{type(release.state).__name__}.migrate_command", release.number)
+
+
+def check_app_name(name: str, kind: type) -> None:
+    """:raises ReleaseError: the State could not open the data of the app with this name"""
+    if name != app_name_of_class(kind):
+        raise ReleaseError(
+            f'Existing data belongs to the app "{name}". To keep that name, add this to '
+            f'{kind.__name__}: app_name: ClassVar[str] = "{name}"'
+        )
+
+
+def _latest(releases: Sequence[Loaded], before: int) -> list[Loaded]:
+    """Return the release that precedes a number. Merged branches may each have one."""
+    number = max((one.number for one in releases if one.number < before), default=0)
+    return [one for one in releases if one.number == number]
+
+
+def _compare_routes(old: Loaded, previous: Loaded, new: Loaded, say: Say) -> None:
+    """Data should end up the same whether or not it was migrated by the previous release.
+
+    It does not after a migration was reverted, or was made on only one of two merged branches.
+    """
+    if isinstance(previous.state, SnapshotState):
+        return
+    if not (hasattr(previous.state, "migrate") or hasattr(new.state, "migrate")):
+        return
+    first, second = (StateDecoder(type(one.state), one.number) for one in (previous, new))
+    for data, _ in _states(old.state):
+        try:
+            direct = second.decode(data, old.number)
+            stepwise = second.decode(
+                msgpack.encode(first.decode(data, old.number)), previous.number
+            )
+        except DecodeError:
+            continue  # Made-up values, or the bug that the new release corrects.
+        if not (found := state_difference(direct, stepwise)):
+            continue
+        problem = (
+            f"with made-up data of release {old.number}, {found} if it has passed through "
+            f"release {previous.number}"
+        )
+        if not hasattr(new.state, "migrate"):
+            raise ReleaseError(
+                f"`migrate` was removed, but it has already converted data: {problem}. Keep it, or "
+                f"let it convert that data back under `if version == {previous.number}:`"
+            )
+        say(f"warning: {problem}. Check the conditions on `version` in `migrate` before you deploy")
+        return
+
+
+def _compare_types(old: Any, new: Any) -> None:
+    """Reject changes after which old data would still load, but mean something else."""
+    after = {key: (place, field) for key, _, place, field in _fields(inspect.type_info(type(new)))}
+    for key, owner, place, field in _fields(inspect.type_info(type(old))):
+        new_place, new_field = after.get(key, (place, field))
+        omits = isinstance(owner, inspect.StructType) and owner.cls.__struct_config__.omit_defaults
+        has_moved = is_array(owner) and new_place != place
+        has_new_default = _omitted_value(field) not in (None, _omitted_value(new_field))
+        if has_moved or (omits and has_new_default):
+            raise ReleaseError(
+                f"Stored data relies on the {'position' if has_moved else 'default'} of {key}. "
+                "Undo the change, or rename that class and convert its data in `migrate`"
+            )
+
+
+def _omitted_value(field: inspect.Field) -> str | None:
+    """Describe the value that `omit_defaults` does not store. Of factories, it knows only three."""
+    if field.default_factory in (list, dict, set):
+        return "an empty collection"
+    return None if field.default is msgspec.NODEFAULT else repr(field.default)
+
+
+def _compare_enums(old: Any, new: Any) -> None:
+    """Reject a value that has passed from one member to another, as `auto()` lets happen."""
+    before, after = _enums(old), _enums(new)
+    for name in sorted(before.keys() & after.keys()):
+        was, now = before[name], after[name]
+        for member in sorted(was.keys() & now.keys()):
+            is_reused = was[member] in now.values() or now[member] in was.values()
+            if was[member] != now[member] and is_reused:
+                raise ReleaseError(
+                    f"{name}.{member} was {was[member]!r} and is now {now[member]!r}, so stored "
+                    "values would mean another member. Give each member its earlier value "
+                    "explicitly, or rename that class and convert its data in `migrate`"
+                )
+
+
+def _enums(state: Any) -> dict[str, dict[str, object]]:
+    """Return the value of each member of the enums in a State and its commands, by name."""
+    roots = (type(state), types_of_apply(state)[0])
+    return {
+        kind.cls.__name__: {name: member.value for name, member in kind.cls.__members__.items()}
+        for root in roots
+        for kind in types_in(root)
+        if isinstance(kind, inspect.EnumType)
+    }
+
+
+def _fields(root: inspect.Type) -> Iterator[tuple[str, HasFields, int, inspect.Field]]:
+    """Yield each field at any depth: "Class.field", its class, its position, and itself."""
+    for owner in types_in(root):
+        if isinstance(owner, HasFields):
+            for place, field in enumerate(owner.fields):
+                yield f"{owner.cls.__name__}.{field.name}", owner, place, field
+
+
+def _check_determinism(kind: type, old: Any, number: int) -> None:
+    """Run `migrate` on examples of the State of release `number`."""
+    for data, _ in _states(old):
+        if error := check_migrate(kind, decode_builtins(data), number):
+            raise ReleaseError(  # The advice after the first sentence is meant for commands.
+                f"{kind.__name__}.migrate is not deterministic: {error.partition('. ')[0]}. "
+                "Compute new values only from `data` and constants, and sort any sets"
+            )
+
+
+def _check_states(old: Any, number: int, decoder: StateDecoder, say: Say) -> None:
+    for place, (data, is_valid) in enumerate(_states(old)):
+        try:
+            if is_valid:
+                decoder.decode(data, number)
+            else:
+                decoder.fit(decode_builtins(data), number)
+        except DecodeError as error:
+            cause = error.__cause__
+            is_from_migrate = cause is not None and not isinstance(cause, ValidationError)
+            if place and is_from_migrate and isinstance(cause, ValueError):
+                say(f"warning: test `migrate` yourself: it rejects made-up values ({cause})")
+                continue
+            message = f"The State cannot load the data of release {number}: {error}"
+            message += ".\n" if is_from_migrate else _MIGRATE.format(number + 1)
+            if place and cause:
+                message += (
+                    f"\nThis data was made up: {decode_builtins(data)}\nIf real data never has "
+                    "such values, let `migrate` raise ValueError for them."
+                )
+            raise ReleaseError(message) from error
+
+
+def _check_commands(old: Loaded, new: Any, say: Say) -> None:
+    """Pending changes, timers and old clients still have the commands of earlier releases."""
+    old_type, new_type = types_of_apply(old.state)[0], types_of_apply(new)[0]
+    decoder: CommandDecoder[Any] = CommandDecoder(new_type)
+    for example, is_valid in _commands(old_type):
+        command = example
+        if hasattr(new, "migrate_command"):
+            command = _converted(new, msgpack.encode(example), old.number, say)
+        if command is None:
+            continue
+        try:
+            if is_valid:
+                msgpack.decode(msgpack.encode(command), type=new_type)
+            decoder.check(command)
+        except DecodeError as error:
+            raise ReleaseError(
+                f"The State no longer accepts the command {example} of release {old.number} "
+                f"({error}), which pending changes, timers and old clients may still have"
+                + _MIGRATE_COMMAND.format(old.number + 1)
+            ) from error
+        _check_defaults(old, type(new), example, command)
+
+
+def _check_defaults(old: Loaded, kind: type, example: Any, converted: Any) -> None:
+    """A command omits an argument that equals its default, even if the caller has passed it."""
+    before, after = _defaults(type(old.state), example), _defaults(kind, converted)
+    for name, default in before.items():
+        if name not in example and name not in converted and after.get(name, default) != default:
+            raise ReleaseError(
+                f"Commands such as {example} of release {old.number} rely on the default "
+                f"{name}={default!r}, which has changed. In `migrate_command`, give them the old "
+                f"value under `if version < {old.number + 1}:`, with "
+                f"command.setdefault({name!r}, {default!r})"
+            )
+
+
+def _defaults(kind: type, command: Any) -> dict[str, object]:
+    """Return the defaults of a command's parameters, as builtins."""
+    if not (methods := commands_of(kind)) or command.get("type") not in methods:
+        return {}
+    return _defaults_of(methods[command["type"]].call_type)
+
+
+def _defaults_of(call_type: Any) -> dict[str, object]:
+    return {
+        field.encode_name: msgspec.to_builtins(
+            field.default_factory() if field.default is msgspec.NODEFAULT else field.default,
+            order="deterministic",
+        )
+        for field in msgspec.structs.fields(call_type)
+        if not field.required
+    }
+
+
+def _commands(kind: Any) -> Iterator[tuple[Any, bool]]:
+    """Yield made-up commands as the log has them, with and without their optional arguments."""
+    info = inspect.type_info(kind)
+    for part in info.types if isinstance(info, inspect.UnionType) else (info,):
+        optional = set()
+        if isinstance(part, inspect.StructType) and part.cls.__struct_config__.omit_defaults:
+            optional = {field.encode_name for field in part.fields if not field.required}
+        for example in _examples(part):
+            data, is_valid = _encode(example, kind)
+            command = decode_builtins(data)
+            if optional and isinstance(command, dict):
+                yield example | command, is_valid  # A made-up value may equal the default.
+                command = {name: one for name, one in command.items() if name not in optional}
+            yield command, is_valid
+
+
+def _converted(state: Any, data: bytes, number: int, say: Say) -> Any:
+    """Return what ``migrate_command`` makes of a command, or None if there is nothing to check."""
+    given = f"{decode_builtins(data)} of release {number}"
+    try:
+        first, second = (state.migrate_command(decode_builtins(data), number) for _ in range(2))
+    except ValueError as error:
+        say(f"warning: test `migrate_command` yourself: it rejects made-up values ({error})")
+        return None
+    except Exception as error:
+        raise ReleaseError(f"`migrate_command` has raised {error!r} for {given}") from error
+    if difference(first, second, "command"):
+        raise ReleaseError(f"`migrate_command` is not deterministic for {given}")
+    if first is None:
+        say(f"warning: `migrate_command` drops commands such as {given}")
+    return first
+
+
+def _warn_of_clients(old: Loaded, kind: type, say: Say) -> None:
+    """Nothing converts queries and results, so old clients need them as they were."""
+    queries = queries_of(kind)
+    for name, query in queries_of(type(old.state)).items():
+        if name not in queries or not _fits(query.call_type, queries[name].call_type):
+            say(f"warning: clients of release {old.number} can no longer call the query `{name}`")
+            continue
+        defaults = _defaults_of(queries[name].call_type)
+        for parameter, default in _defaults_of(query.call_type).items():
+            if parameter not in defaults or defaults[parameter] != default:
+                say(
+                    f"warning: clients of release {old.number} rely on the default "
+                    f"{parameter}={default!r} of the query `{name}`, even if they pass that value"
+                )
+    before = {**commands_of(type(old.state)), **queries_of(type(old.state))}
+    for name, method in {**commands_of(kind), **queries}.items():
+        if name in before and not _fits(method.result_type, before[name].result_type):
+            say(f"warning: clients of release {old.number} cannot read the result of `{name}`")
+
+
+def _fits(sent: Any, expected: Any) -> bool:
+    try:
+        for example in _examples(inspect.type_info(sent)):
+            data, is_valid = _encode(example, sent)
+            if is_valid:
+                msgpack.decode(data, type=expected)
+    except DecodeError:
+        return False
+    return True
+
+
+def _states(empty: Any) -> Iterator[tuple[bytes, bool]]:
+    """Yield the empty state and then made-up ones, as `_encode` returns them."""
+    if isinstance(empty, SnapshotState):
+        yield empty.snapshot(), True
+        return
+    yield msgpack.encode(empty), True
+    yield from (_encode(one, type(empty)) for one in _examples(inspect.type_info(type(empty))))
+
+
+def _encode(example: Any, kind: Any) -> tuple[bytes, bool]:
+    """Return an example as it would be stored, and whether its own type accepts its values."""
+    try:
+        return msgpack.encode(msgspec.convert(example, kind, str_keys=True)), True
+    except Exception:  # noqa: BLE001 - the app's `__post_init__` may raise anything
+        return msgpack.encode(example), False
+
+
+def _examples(kind: inspect.Type, above: tuple[type, ...] = ()) -> list[Any]:
+    """Return values of this type as JSON has them, with each field and each part of a union.
+
+    :param above: the enclosing classes, used to stop at recursive types
+    """
+    match kind:
+        case inspect.Metadata():
+            return _examples(kind.type, above)
+        case inspect.UnionType():
+            return [one for part in kind.types for one in _examples(part, above)]
+        case inspect.CollectionType():
+            length = kind.min_length or 1
+            return [[one] * length for one in _examples(kind.item_type, above)] or [[]]
+        case inspect.TupleType():
+            return _rows([_examples(part, above) for part in kind.item_types])
+        case inspect.DictType():
+            rows = _rows([_examples(kind.key_type, above), _examples(kind.value_type, above)])
+            return [{_example_key(key): value} for key, value in rows] or [{}]
+    if isinstance(kind, HasFields):
+        return [] if kind.cls in above else _objects(kind, (*above, kind.cls))
+    return _scalars(kind)
+
+
+def _example_key(example: Any) -> Any:
+    return as_key(example) if isinstance(example, dict | list) else str(example)
+
+
+def _objects(kind: HasFields, above: tuple[type, ...]) -> list[Any]:
+    names = [field.encode_name for field in kind.fields]
+    columns = [_examples(field.type, above) for field in kind.fields]
+    if isinstance(kind, inspect.StructType) and kind.tag_field is not None:
+        names = [kind.tag_field, *names]
+        columns = [[kind.tag], *columns]
+    rows = _rows(columns)
+    return rows if is_array(kind) else [dict(zip(names, row, strict=True)) for row in rows]
+
+
+def _rows(columns: list[list[Any]]) -> list[list[Any]]:
+    """Return the fewest rows that have each value of each column."""
+    count = max(map(len, columns), default=1) if all(columns) else 0
+    return [[column[row % len(column)] for column in columns] for row in range(count)]
+
+
+def _scalars(kind: inspect.Type) -> list[Any]:
+    match kind:
+        case inspect.LiteralType():
+            return list(kind.values)
+        case inspect.EnumType():
+            return [member.value for member in kind.cls]
+        case inspect.IntType() | inspect.FloatType():
+            usual = 1 if isinstance(kind, inspect.IntType) else 1.5
+            limits = (kind.ge, kind.le, None if kind.gt is None else kind.gt + usual)
+            return [next((limit for limit in limits if limit is not None), usual)]
+        case inspect.StrType():
+            texts = [letter * (kind.min_length or 1) for letter in "a1A"]
+            return [next((one for one in texts if re.search(kind.pattern or "", one)), texts[0])]
+        case inspect.DateTimeType():
+            return ["2000-01-01T00:00:00" + ("" if kind.tz is False else "Z")]
+    return [_PLAIN.get(type(kind))]

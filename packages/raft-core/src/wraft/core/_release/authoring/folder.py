@@ -1,0 +1,90 @@
+"""Adds releases to a ``_releases`` folder, and deletes them."""
+
+import re
+import shutil
+from collections.abc import Mapping, Sequence
+from fnmatch import fnmatch
+from pathlib import Path
+from typing import Final
+
+from wraft.core._release.authoring import ReleaseError, Say
+from wraft.core._release.catalog import HEADER, RELEASE_NAME, releases_in
+from wraft.core._sources import RELEASES
+
+_DISCARDED: Final = "discarded.txt"
+_FILE: Final = re.compile(rf"(\w+/{RELEASES}/{RELEASE_NAME.pattern})(/\w+)+\.py")
+
+
+class ReleaseFolders:
+    """The releases of all packages in a project's source folder, as files by their paths in it."""
+
+    def __init__(self, source: Path) -> None:
+        self._source = source
+
+    def packages(self) -> list[Path]:
+        """Return the packages that have a release."""
+        return [one.parent for one in self._source.glob(f"*/{RELEASES}") if releases_in(one)]
+
+    def files(self) -> dict[str, str]:
+        """Return the files of all releases."""
+        found = sorted(self._source.rglob("*.py"))
+        paths = {path.relative_to(self._source).as_posix(): path for path in found}
+        return {one: paths[one].read_text("utf-8") for one in filter(_FILE.fullmatch, paths)}
+
+    def is_lost(self, file: str) -> bool:
+        """Whether this file belongs to a release that is missing, and was not discarded."""
+        if not (match := _FILE.fullmatch(file)):
+            return False
+        copy = self._source / match[1]
+        return not (copy / "__init__.py").exists() and copy.name not in discarded_in(copy.parent)
+
+    def restore(self, files: Mapping[str, str]) -> None:
+        """Write the files of lost releases."""
+        write_files(self._source, files)
+
+    def discard(self, patterns: Sequence[str], say: Say) -> None:
+        """See ``discard_releases``."""
+        manifests = sorted(self._source.glob(f"*/{RELEASES}/*/__init__.py"))
+        discard_releases([one.parent for one in manifests], patterns, say)
+
+
+def discard_releases(copies: Sequence[Path], patterns: Sequence[str], say: Say) -> None:
+    """Delete the releases whose names match a pattern, and record that they are not lost.
+
+    :raises ReleaseError: a pattern matches none
+    """
+    for pattern in patterns:
+        if not (found := [one for one in copies if fnmatch(one.name, pattern) and one.exists()]):
+            raise ReleaseError(f"--discard {pattern}: there is no release with this name")
+        for copy in found:
+            names = sorted({*discarded_in(copy.parent), copy.name})
+            write_files(copy.parent, {_DISCARDED: "\n".join(names) + "\n"})
+            shutil.rmtree(copy)
+            say(f"discarded {copy.name}")
+
+
+def add_release(copy: Path, files: Mapping[str, str]) -> None:
+    """Write a release. If the same one was once discarded, it is protected again."""
+    write_files(copy.parent, {"__init__.py": HEADER})
+    write_files(copy, files)
+    if copy.name in (names := discarded_in(copy.parent)):
+        others = "".join(f"{name}\n" for name in names if name != copy.name)
+        if others:
+            write_files(copy.parent, {_DISCARDED: others})
+        else:
+            (copy.parent / _DISCARDED).unlink()
+
+
+def write_files(folder: Path, files: Mapping[str, str]) -> None:
+    """Write texts to their paths in a folder."""
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text, encoding="utf-8", newline="\n")
+
+
+def discarded_in(folder: Path) -> list[str]:
+    """Return the names of the releases that were deliberately deleted from a folder."""
+    path = folder / _DISCARDED
+    return (
+        [one[0] for one in RELEASE_NAME.finditer(path.read_text("utf-8"))] if path.is_file() else []
+    )

@@ -1,0 +1,260 @@
+"""Saves a State's code as a release, after checking that the copy behaves like the original."""
+
+import importlib
+import pkgutil
+import sys
+import tempfile
+from collections.abc import Mapping, Sequence
+from decimal import Decimal
+from pathlib import Path
+from types import FunctionType
+from typing import Any, Literal
+
+from wraft.core._commands import check_class, invalid_state
+from wraft.core._release.authoring import ReleaseError, Say
+from wraft.core._release.authoring.compatibility import Loaded, check_app_name, check_migration
+from wraft.core._release.authoring.folder import add_release, discard_releases, write_files
+from wraft.core._release.catalog import (
+    Copy,
+    Releases,
+    app_name_of_class,
+    copies_in,
+    read_release,
+    release_name,
+)
+from wraft.core._release.fingerprint import Code, module_of
+from wraft.core._release.rules import release_problems
+from wraft.core._sources import RELEASES, sources_of
+from wraft.core._types import Release
+from wraft.core._values.equality import difference
+from wraft.core._values.serializer import serializer_of
+from wraft.core._values.structure import COLLECTIONS, SIMPLE, has_fields, parts_of
+from wraft.core.errors import InvalidState
+
+Mode = Literal["check", "release", "amend"]
+"""Whether to write nothing, to add a release if needed, or to also accept edits to earlier ones."""
+
+
+def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> None:
+    """Check a State's releases, and add one if its code differs from the latest.
+
+    :param title: what messages call it
+    :raises ReleaseError: the State cannot be saved, or could lose data. Nothing was written
+    """
+    kind = type(state)
+    releases = Releases(kind)
+    folder, home = _place_of(kind)
+    if (code := releases.code) is None:
+        raise ReleaseError(f"{title} must be a top-level class in a source file")
+    try:
+        check_class(state)
+    except InvalidState as error:
+        raise ReleaseError(str(error)) from None
+    _check_initial_state(state)
+    if not releases.all:
+        _check_not_renamed(state, copies_in(folder, home))
+    amends = _edited(releases, may_be_edited=mode == "amend")
+    saved = {
+        copy.folder.name: Loaded(one.number, _load(copy, f"Release {copy.folder.name}"))
+        for one, copy in releases.copies.items()
+    }
+    earlier = list(saved.values())
+    for name in amends:
+        check_migration(earlier, saved[name], say)
+    if releases.is_released and not amends:
+        _compare_modules(code, releases.copies[releases.all[-1]])
+        check_migration(earlier, earlier[-1], lambda _: None)  # A merge may have added releases.
+        if mode != "check":
+            say(f"{title} has no changes since release {releases.number}")
+    elif mode != "check":
+        release = Release(releases.next_number, code.fingerprint())
+        files = releases.files(amends)
+        _check_copy(kind, code, files)
+        check_migration(earlier, Loaded(release.number, state), say)
+        add_release(folder / release_name(release), files)
+        say(f"made release {release.number} of {title}: commit {folder}")
+        if amends:
+            say(
+                "warning: members will replay their logs with the amended code, and lose any write "
+                "that it refuses. Back up, and stop ALL processes before you start one with it"
+            )
+
+
+def restore_releases(kind: type, others: Sequence[Path], discard: Sequence[str], say: Say) -> None:
+    """Discard the State's releases that match a pattern, and restore missing or edited ones.
+
+    :raises ReleaseError: a folder has none, or a pattern matches none
+    """
+    folder, home = _place_of(kind)
+    app = app_name_of_class(kind)
+    found: dict[Release, Path] = {}
+    for other in others:
+        if not (copies := copies_in(other / RELEASES, home)):
+            raise ReleaseError(
+                f"--from {other}: it has no copy of the code. Use the data directory of a member "
+                "that ran the earlier code, or check that code out and release it first"
+            )
+        for release, copy in copies.items():
+            check_app_name(copy.app, kind)
+            found[release] = copy.folder
+    own = [copy.folder for copy in copies_in(folder, home).values() if copy.app == app]
+    discard_releases(own, discard, say)
+    releases = Releases(kind)
+    edited = _edited(releases, may_be_edited=True) if found else {}
+    for release, source in found.items():
+        if not releases.saved_as(release) or source.name in edited:
+            add_release(folder / source.name, read_release(source))
+            say(f"restored {source.name}")
+
+
+def _place_of(kind: type) -> tuple[Path, str]:
+    """Return the folder of a State's releases, and ``Sources.home``."""
+    if (sources := sources_of(kind)) is None:
+        raise ReleaseError(f"{kind.__name__} has no source file")
+    return sources.folder / RELEASES, sources.home
+
+
+def _check_initial_state(state: Any) -> None:
+    name = type(state).__name__
+    try:
+        found = difference(state, type(state)(), name)
+    except TypeError as error:
+        found = str(error)
+    if found:
+        raise ReleaseError(
+            f"The app must start with the same state as `{name}()` ({found}). Put the initial "
+            "values into the defaults of its fields, and use no clock or random numbers there"
+        )
+
+
+def _check_not_renamed(state: Any, others: Mapping[Release, Copy]) -> None:
+    """If the class of another app in the folder is gone, this one is taken to replace it."""
+    for app, reference in {copy.app: copy.state for copy in others.values()}.items():
+        try:
+            exists = app_name_of_class(pkgutil.resolve_name(reference)) == app
+        except (ImportError, AttributeError):
+            exists = False
+        if not exists:
+            check_app_name(app, type(state))
+
+
+def _edited(releases: Releases, *, may_be_edited: bool) -> dict[str, str]:
+    """Return the new fingerprints of the edited releases, by name."""
+    edited = {}
+    for release, copy in releases.copies.items():
+        try:
+            releases.require_unedited(release)
+        except InvalidState as error:
+            if not may_be_edited:
+                raise ReleaseError(str(error)) from error
+            edited[copy.folder.name] = copy.read().fingerprint()
+    return edited
+
+
+def check_releasable(kind: type) -> None:
+    """Check that a saved copy of a State's code would work, without saving one.
+
+    :raises ReleaseError: it would not
+    """
+    releases = Releases(kind)
+    if releases.code is not None:
+        _check_copy(kind, releases.code, releases.files())
+
+
+def _check_copy(kind: type, code: Code, files: Mapping[str, str]) -> None:
+    if problems := list(release_problems(kind, code)):
+        raise ReleaseError(str(invalid_state(kind, problems)))
+    with tempfile.TemporaryDirectory() as scratch:
+        write_files(Path(scratch), files)
+        copy = Copy(Path(scratch), _place_of(kind)[1])
+        _load(copy, "The copy of the State")
+        _compare_modules(code, copy)
+
+
+def _compare_modules(code: Code, copy: Copy) -> None:
+    """Reject a copy that lacks something which other code adds to the State's modules.
+
+    Reading the source cannot find every such statement, for example if it goes through an alias.
+    """
+    names = list(map(module_of, sorted(code.files.keys() & copy.read().files.keys())))
+    for name in names:
+        if name not in sys.modules:
+            continue
+        ours = _Globals(names, "").of(name)
+        saved = _Globals(names, f"{copy.package}.").of(name)
+        for key, value in saved.items():
+            if ours.get(key, value) != value:
+                raise ReleaseError(
+                    f"{name}.{key} is missing or different in the saved copy of the State, which "
+                    "has only the code that the State uses. Define it completely in one "
+                    "statement, and import it by name"
+                )
+
+
+class _Globals:
+    """Describes global values, so that equal ones look the same in the original and in a copy.
+
+    ``equality`` cannot compare them, because a copy has its own classes and functions.
+
+    :param modules: the names of the State's modules
+    :param prefix: what precedes those names in this copy
+    """
+
+    def __init__(self, modules: Sequence[str], prefix: str) -> None:
+        self._modules = {prefix + name for name in modules}
+        self._prefix = prefix
+
+    def of(self, name: str) -> dict[str, list[str]]:
+        """Describe the data and the functions in a module and in its classes."""
+        module = importlib.import_module(self._prefix + name)
+        variables = dict(vars(module))
+        for key, value in vars(module).items():
+            if isinstance(value, type) and value.__module__ == module.__name__:
+                variables |= {f"{key}.{inner}": one for inner, one in vars(value).items()}
+        found = {}
+        for key, value in variables.items():
+            if "__" in key:
+                continue
+            if isinstance(value, FunctionType):  # A view may reuse the name of a loop variable.
+                found[f"{key}()"] = self._describe(value)
+            elif isinstance(value, (*SIMPLE, *COLLECTIONS)) or self._is_own(value):
+                found[key] = self._describe(value)
+        return found
+
+    def _is_own(self, value: object) -> bool:
+        return type(value).__module__ in self._modules
+
+    def _describe(self, root: object) -> list[str]:
+        found: list[str] = []
+        seen: set[int] = set()
+        todo = [root]
+        while todo:
+            value = todo.pop()
+            if isinstance(value, type | FunctionType):
+                found.append(f"{value.__module__}.{value.__qualname__}".removeprefix(self._prefix))
+            elif type(value) in SIMPLE or isinstance(value, Decimal):
+                found.append(repr(value))
+            elif isinstance(value, set | frozenset):
+                found += sorted(repr(one) if type(one) in SIMPLE else "" for one in value)
+            elif isinstance(value, tuple) or id(value) not in seen:  # Python may merge tuples.
+                seen.add(id(value))
+                parts = parts_of(value)
+                if self._is_own(value) and not has_fields(type(value)):
+                    parts += getattr(value, "__dict__", {}).values()
+                found.append(f"{len(parts)} parts")
+                todo += parts
+        return found
+
+
+def _load(copy: Copy, title: str) -> Any:
+    """Return the empty state of a copy."""
+    try:
+        state = copy.load()
+        check_class(state)
+        serializer_of(state)
+    except Exception as error:
+        raise ReleaseError(
+            f"{title} cannot be loaded: {error!r}. The State must be a top-level class, and all "
+            "that it imports must be installed here"
+        ) from error
+    return state

@@ -1,0 +1,287 @@
+"""Finds the saved releases of a State, and identifies the code that is running.
+
+``wraft release`` writes the releases into the State's package, or next to its single module::
+
+    shop/_releases/r1_FINGERPRINT/__init__.py     APP, STATE = "shop.state:Shop", and AMENDS
+    shop/_releases/r1_FINGERPRINT/shop/state.py
+
+There is no index, so git merges two branches that each made a release 2 by keeping both.
+``APP`` tells apart the States that share a folder. ``AMENDS`` has the new fingerprints of earlier
+releases that were deliberately edited. A copy is imported only when the log needs it.
+"""
+
+import re
+import sys
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from functools import cache
+from importlib import import_module
+from importlib.util import module_from_spec, spec_from_file_location
+from operator import attrgetter
+from pathlib import Path
+from typing import Any, Final
+
+from wraft.core._release.fingerprint import Code, extract
+from wraft.core._sources import RELEASES, original_module, sources_of
+from wraft.core._types import DRAFT, Release
+from wraft.core.errors import InvalidState
+
+RELEASE_NAME: Final = re.compile(r"r(\d+)_([0-9a-f]{16})")
+HEADER: Final = """\
+# Written by `wraft release`. Commit this file and do not edit it: stored data depends on it.
+# ruff: noqa
+# ruff: noqa: PGH004
+# fmt: off
+# isort: skip_file
+# mypy: ignore-errors
+"""
+
+
+class Copy:
+    """The folder of a saved release.
+
+    :param home: the package or module under whose name it is imported
+    """
+
+    def __init__(self, folder: Path, home: str) -> None:
+        self.folder = folder
+        self.package = f"{home}.{RELEASES}.{folder.name}"
+        spec = spec_from_file_location(self.package, min(folder.glob("__init__.py*")))
+        if spec is None or spec.loader is None:
+            raise InvalidState(f"{folder} lacks __init__.py: restore it from version control")
+        self._module = module_from_spec(spec)
+        spec.loader.exec_module(self._module)
+        self.app: str = self._module.APP
+        self.state: str = self._module.STATE
+        self.amends: Mapping[str, str] = self._module.AMENDS
+
+    def read(self) -> Code:
+        """Return the code that it has now."""
+        files = read_release(self.folder)
+        files.pop("__init__.py", None)
+        return Code(self.state, files)
+
+    def load(self) -> Any:
+        """Import it and return its empty state. Exceptions from its code propagate."""
+        sys.modules.setdefault(self.package, self._module)
+        module, _, name = self.state.partition(":")
+        return attrgetter(name)(import_module(f"{self.package}.{module}"))()
+
+
+class Releases:
+    """The identity of a State class's code, and its saved releases."""
+
+    def __init__(self, kind: type) -> None:
+        self.app = app_name_of_class(kind)
+        self.is_draft = False
+        self.is_under_test = False
+        """Whether the clusters that run it are discarded afterwards; see ``require_number``."""
+        self._converts_data = hasattr(kind, "migrate")
+        self.converts_commands = hasattr(kind, "migrate_command")
+        self.copies: dict[Release, Copy] = {}
+        self.code: Code | None = None
+        """The running code, if it has source."""
+        sources = None if original_module(kind.__module__) else sources_of(kind)
+        if sources:
+            copies = copies_in(sources.folder / RELEASES, sources.home)
+            self.copies = {one: copy for one, copy in copies.items() if copy.app == self.app}
+            if self.copies:
+                sources.known.update(_modules_in(self.copies[next(reversed(self.copies))]))
+            self.code = extract(sources, kind.__qualname__)
+        if self.code is not None:
+            _import_deferred(self.code)
+        self.all = tuple(self.copies)
+        """The saved releases, oldest first."""
+        self.next_number = self.all[-1].number + 1 if self.all else 1
+        self.own = self._identify()
+        """The saved release that matches the running code, or the one that it would become."""
+        self.number = self.own.number if self.own else self.next_number
+        self.usable: tuple[Release, ...] = (self.own,) if self.own else ()
+        """What this program can run. Only released code can take over from earlier releases."""
+        if self.own in self.all:
+            self.usable = (*(one for one in self.all if one.number < self.number), *self.usable)
+
+    @property
+    def is_released(self) -> bool:
+        """Whether this code is the latest release. If two share the highest number, neither is."""
+        return bool(self.all) and self.usable == self.all
+
+    @property
+    def pinned(self) -> Release | None:
+        """What a cluster records if this program starts it."""
+        return DRAFT if self.is_draft else self.own
+
+    @property
+    def own_folder(self) -> str:
+        """Where ``files`` belong, relative to the folder that has the releases."""
+        return f"{RELEASES}/{release_name(self.own)}" if self.own else ""
+
+    def make_draft(self) -> None:
+        """Neither pin nor verify the code, because it is being edited."""
+        self.is_draft = True
+        self.own = None
+        self.usable = ()
+
+    def saved_as(self, release: Release) -> Release | None:
+        """Return the saved release with this code, if there is one.
+
+        Code that ran without its folder took itself for release 1, but may have a higher number.
+        """
+        same = (one for one in self.all if one.hash == release.hash)
+        return next((one for one in same if one.number >= release.number), None)
+
+    def require_number(self, stored: Release | None, *, is_volatile: bool) -> None:
+        """Refuse to run unreleased code whose number is only a guess.
+
+        Its folder may be missing or out of date. With too low a number, its data and its commands
+        would later be converted a second time. Only a first version without hooks is safe.
+
+        :param stored: the release in the member's journal
+        :param is_volatile: the member stores nothing, so only its commands can outlast it
+        :raises InvalidState: the code must be released first
+        """
+        if self.own is None or self.own in self.all or self.is_under_test:
+            return
+        endangers_data = not is_volatile and (self.all or self._converts_data)
+        if endangers_data or self.converts_commands:
+            raise InvalidState(
+                self.explain_missing(stored)
+                if stored and stored != self.own
+                else f"{self._unreleased()}. For an experiment, pass draft=True or --draft"
+            )
+
+    def explain_missing(self, release: Release) -> str:
+        """Explain why a release is not usable, and what to do about it."""
+        uses = f"the cluster uses release {release.number} of the app"
+        if self.saved_as(release):
+            return self._unreleased()
+        if release.number > self.number:
+            return f"{uses}, which this program lacks: update it, including its {RELEASES} folder"
+        command, discard = self._command, ""
+        if rivals := " ".join(release_name(o) for o in self.all if o.number >= release.number):
+            discard = f". If no cluster has ever used {rivals}, add `--discard {rivals}`"
+        if self.own and self.own.hash == release.hash:
+            return (
+                f"the cluster uses this code, but it is not in {RELEASES}. No data is lost: run "
+                f"`{command}`{discard}. Then restart"
+            )
+        return (
+            f"{uses}, which this program lacks: the State was edited, and its earlier code "
+            f"({release_name(release)}) is not in {RELEASES}. No data is lost. If that code was "
+            f"released, deploy the current {RELEASES} folder. Otherwise put that code back, and "
+            f"run `{command}`{discard}. Then redo the edit, and release again. For a member that "
+            f"has a data directory, `{command} --from DATA_DIR` does all that. If this is an "
+            "experiment with only one member, pass draft=True or --draft instead"
+        )
+
+    def _unreleased(self) -> str:
+        return (
+            f"this State has unreleased changes, or its {RELEASES} folder is missing or out of "
+            "date. No data is lost. If this code was released, deploy that folder with it. "
+            f"Otherwise undo the changes, or run `{self._command}`. Then restart"
+        )
+
+    @property
+    def _command(self) -> str:
+        return f"wraft release {self.code.state if self.code else 'STATE'}"
+
+    def load(self, release: Release) -> Any:
+        """Import a saved release and return its empty state. Exceptions from its code propagate.
+
+        :raises InvalidState: it was edited
+        """
+        if self.code:
+            self.require_unedited(release)
+        return self.copies[release].load()
+
+    def require_unedited(self, release: Release) -> None:
+        """:raises InvalidState: a saved release was edited, and not amended"""
+        copy = self.copies[release]
+        if copy.read().fingerprint() != self._expected(release):
+            raise InvalidState(
+                f"{copy.folder} was edited, which could change existing data: restore it from "
+                f"version control, or with `wraft release {copy.state} --from DATA_DIR`. To change "
+                "the rules, edit only the State itself"
+            )
+
+    def is_amended_after(self, release: Release) -> bool:
+        """Whether a later release has deliberately changed how the log replays."""
+        later = [one for one in self.usable if one.number > release.number]
+        return any(copy.amends for one, copy in self.copies.items() if one in later)
+
+    def files(self, amends: Mapping[str, str] | None = None) -> dict[str, str]:
+        """Return the files that save the running code as a release, if it has source."""
+        if self.code is None:
+            return {}
+        if amends is None:
+            amends = self.copies[self.own].amends if self.own in self.copies else {}
+        manifest = f"APP = {self.app!r}\nSTATE = {self.code.state!r}\nAMENDS = {amends!r}\n"
+        # The manifest comes last, because a folder counts as a release once it has one.
+        files = {**self.code.files, "__init__.py": manifest}
+        return {name: HEADER + text for name, text in files.items()}
+
+    def _identify(self) -> Release | None:
+        if self.code is None:
+            return self.all[-1] if self.all else None
+        found = self.code.fingerprint()
+        same = [one for one in self.all if one.hash == found == self._expected(one)]
+        return same[-1] if same else Release(self.next_number, found)
+
+    def _expected(self, release: Release) -> str:
+        expected = release.hash
+        for copy in self.copies.values():
+            expected = copy.amends.get(release_name(release), expected)
+        return expected
+
+
+releases_of: Final[Callable[[type], Releases]] = cache(Releases)
+"""Returns the cached ``Releases`` of a State class."""
+
+
+def app_name_of_class(kind: type) -> str:
+    """Return the State's ``app_name``, or else its class name.
+
+    The name is truncated to 32 bytes, because every message header carries it.
+    """
+    name = getattr(kind, "app_name", None)
+    name = name if name and isinstance(name, str) else kind.__name__
+    return name.encode()[:32].decode(errors="ignore")
+
+
+def stored_version(state: object) -> int:
+    """Return the version recorded in this State's snapshots and files, which ``migrate`` gets."""
+    return releases_of(type(state)).number
+
+
+def releases_in(folder: Path) -> list[Release]:
+    """Return the releases in a ``_releases`` folder, oldest first."""
+    names = {path.parent.name for path in folder.glob("*/__init__.py*")}
+    matches = filter(None, map(RELEASE_NAME.fullmatch, sorted(names)))
+    return sorted((Release(int(one[1]), one[2]) for one in matches), key=attrgetter("number"))
+
+
+def copies_in(folder: Path, home: str) -> dict[Release, Copy]:
+    """Like ``releases_in``, with their copies."""
+    return {one: Copy(folder / release_name(one), home) for one in releases_in(folder)}
+
+
+def release_name(release: Release) -> str:
+    """Return the name of a release's folder."""
+    return f"r{release.number}_{release.hash}"
+
+
+def read_release(folder: Path) -> dict[str, str]:
+    """Return the files of a saved release by their paths in its folder."""
+    paths = sorted(folder.rglob("*.py"))
+    return {one.relative_to(folder).as_posix(): one.read_text(encoding="utf-8") for one in paths}
+
+
+def _import_deferred(code: Code) -> None:
+    """By the time a command imports a module, a deployment may have replaced its file."""
+    for module in code.deferred:
+        with suppress(Exception):  # The user's code, which then fails in that command.
+            import_module(module)
+
+
+def _modules_in(copy: Copy) -> set[str]:
+    return set(copy.read().modules().values())

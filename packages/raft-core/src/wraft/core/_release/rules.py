@@ -1,0 +1,249 @@
+"""Checks that a State can be released, and so does not read an environment variable, for example.
+
+It reads the syntax tree of the code that the State uses, so it also finds a helper or a constant
+in another of the author's modules. What only goes to a logger cannot affect the data.
+"""
+
+import ast
+import inspect
+from collections.abc import Iterator
+from functools import cache
+from typing import Final, NamedTuple
+
+from wraft.core._commands import Problem, invalid_state, state_problems
+from wraft.core._release.catalog import releases_of
+from wraft.core._release.fingerprint import LOGGING, Code, module_of
+from wraft.core._sources import sources_of
+from wraft.core.interfaces import SnapshotState, State
+
+_NEVER: Final = "{state} could never be updated, because it uses {name}, which"
+_PAGE: Final = (
+    f"{_NEVER} exists only in a page. Move that code to the view, so that the State uses neither "
+    "wraft.web nor js"
+)
+_PICKLE: Final = (
+    f"{_NEVER} finds classes by name and would mix those of different releases. Encode the data "
+    "with msgspec or json instead"
+)
+_INTROSPECTION: Final = (
+    f"{_NEVER} would behave differently in the saved copy of the State. Write data and text as "
+    "Python constants, and use `import` statements"
+)
+_SETTING: Final = (
+    "{state} uses {name}, but settings and files can differ between members and restarts, which "
+    "would lose writes. Keep the value in a field of the State, and change it with a command. If "
+    "it never changes, write it as a Python constant"
+)
+
+_IMPORTED: Final = {
+    **dict.fromkeys(("wraft.web", "js", "pyodide", "pyscript"), _PAGE),
+    **dict.fromkeys(("pickle", "cloudpickle", "dill"), _PICKLE),
+    **dict.fromkeys(("importlib", "pkgutil", "sys.modules", "inspect.getdoc"), _INTROSPECTION),
+    **dict.fromkeys(
+        (
+            *("os.environ", "os.environb", "os.getenv", "os.getenvb", "os.path.expandvars"),
+            *("os.path.exists", "os.path.isfile"),
+            *("sys.argv", "argparse", "configparser", "getopt", "optparse"),
+            *("constance", "django.conf", "flask.current_app", "starlette.config"),
+            *("decouple", "dotenv", "dynaconf", "environ", "environs", "hydra", "omegaconf"),
+            *("pydantic_settings", "pydantic.BaseSettings", "pydantic.v1.BaseSettings"),
+        ),
+        _SETTING,
+    ),
+}
+"""The message for each module or name that a State must not use."""
+
+_SPECIAL: Final = frozenset(
+    f"__{name}__" for name in ("doc", "file", "import", "module", "package", "path", "subclasses")
+)
+_CREATES_LOGGER: Final = frozenset({"getLogger", "get_logger", "getChild", "bind", "LoggerAdapter"})
+
+
+class _Use(NamedTuple):
+    name: str
+    message: str
+    statement: str
+    """Identifies the top-level statement, both in the extracted code and in the author's file."""
+
+
+def check_state(state: State, *, is_draft: bool = False, may_have_data: bool = False) -> None:
+    """Check the State with which a member starts.
+
+    :param is_draft: skip the rules that only releases need
+    :param may_have_data: accept values other than the defaults, as a test may start with
+    :raises InvalidState: it lists all problems
+    """
+    kind = type(state)
+    problems = state_problems(state, may_have_data=may_have_data)
+    if not (is_draft or releases_of(kind).is_draft):
+        problems += _release_problems(kind)
+    if problems:
+        raise invalid_state(kind, problems)
+
+
+@cache
+def _release_problems(kind: type) -> list[Problem]:
+    code = releases_of(kind).code
+    if code is None or "<locals>" in kind.__qualname__:  # Its code would be the whole function.
+        return []
+    return list(release_problems(kind, code))
+
+
+def release_problems(kind: type, code: Code) -> Iterator[Problem]:
+    """Yield the reasons why a saved copy of this code would evidently not work like it."""
+    yield from _forbidden_uses(kind, code)
+    try:
+        inspect.signature(kind).bind()
+    except TypeError as error:
+        name = kind.__name__
+        message = f"{name} could never be updated, because a release calls {name}() ({error})"
+        yield Problem(kind, "__init__", f"{message}. Give it a default")
+    except (NameError, ValueError):
+        pass  # It has no signature, or an annotation that is reported elsewhere.
+
+
+def _forbidden_uses(kind: type, code: Code) -> Iterator[Problem]:
+    """Yield a problem for each thing that the code of this State must not use."""
+    has_own_snapshot = issubclass(kind, SnapshotState)
+    for path, text in code.files.items():
+        for use in _Search(text, functions_may_read=has_own_snapshot).lines:
+            message = use.message.format(state=kind.__name__, name=use.name)
+            yield Problem(kind, "", message, _place_in_source(kind, path, use))
+
+
+def _place_in_source(kind: type, path: str, use: _Use) -> str:
+    sources = sources_of(kind)
+    if sources is None or (file := sources.file_of(module_of(path))) is None:
+        return path
+    line = _Search(sources.read(file), functions_may_read=False).lines.get(use)
+    return f"{file}:{line}" if line else str(file)
+
+
+class _Search:
+    """Searches one module.
+
+    :param functions_may_read: allow files in functions, since a library may save itself to one
+    """
+
+    def __init__(self, source: str | bytes, *, functions_may_read: bool) -> None:
+        tree = ast.parse(source)
+        self.lines: dict[_Use, int] = {}
+        """The first line of each use."""
+        self._functions_may_read = functions_may_read
+        self._imports: dict[str, list[str]] = {}
+        """The dotted names that each name may stand for. A relative one begins with a dot."""
+        self._own = {one.name for one in ast.walk(tree) if isinstance(one, ast.FunctionDef)}
+        for node in ast.walk(tree):
+            for name, target in _imports(node):
+                self._imports.setdefault(name, []).append(target)
+        for statement in tree.body:
+            self._statement = getattr(statement, "name", None) or _text_of(statement)
+            self._visit(statement, may_read=False)
+
+    def _visit(self, node: ast.AST, *, may_read: bool) -> None:
+        if _is_logging(node):
+            return
+        if found := self._check(node, may_read=may_read):
+            self.lines.setdefault(_Use(*found, self._statement), _line_of(node))
+            return
+        may_read |= self._functions_may_read and isinstance(node, ast.FunctionDef)
+        for child in ast.iter_child_nodes(node):
+            self._visit(child, may_read=may_read)
+
+    def _check(self, node: ast.AST, *, may_read: bool) -> tuple[str, str] | None:
+        match node:
+            case ast.Name(name) | ast.Attribute(attr=name) if name in _SPECIAL:
+                return name, _INTROSPECTION
+            case ast.Name("__name__"):
+                return "__name__", _INTROSPECTION
+            case _ if not may_read and (reader := _file_reader(node)) and reader not in self._own:
+                return f"{reader}()", _SETTING
+            case ast.Import() | ast.ImportFrom():
+                targets = [target for _, target in _imports(node)]
+                targets += [one.name for one in node.names if isinstance(node, ast.Import)]
+            case _:
+                targets = self._targets(node)
+        return next(filter(None, map(_rule_for, targets)), None)
+
+    def _targets(self, node: ast.AST) -> list[str]:
+        """Return the dotted names that an expression may stand for.
+
+        A bare imported name has none, because its import is reported instead.
+        """
+        match node:
+            case ast.Attribute(owner, name) | ast.Call(
+                ast.Name("getattr"), [owner, ast.Constant(str(name)), *_]
+            ):
+                is_imported = isinstance(owner, ast.Name) and owner.id in self._imports
+                bases = self._imports[ast.unparse(owner)] if is_imported else self._targets(owner)
+                return [f"{base}.{name}" for base in bases if not _rule_for(base)]
+            case ast.Name(name) if name not in self._imports:
+                return [one.replace("*", name) for one in self._imports.get("*", ())]
+        return []
+
+
+def _imports(node: ast.AST) -> Iterator[tuple[str, str]]:
+    """Yield each name that an import statement binds, with the dotted name of what it imports."""
+    if isinstance(node, ast.Import):
+        for alias in node.names:
+            package = alias.name.partition(".")[0]
+            yield (alias.asname, alias.name) if alias.asname else (package, package)
+    elif isinstance(node, ast.ImportFrom):
+        for alias in node.names:
+            yield alias.asname or alias.name, f"{'.' * node.level}{node.module or ''}.{alias.name}"
+
+
+def _rule_for(target: str) -> tuple[str, str] | None:
+    for name, message in _IMPORTED.items():
+        # One of the author's modules may pass on `os`, or may itself be called `environ`.
+        is_passed_on = "." in name and target.startswith(".") and target.endswith(f".{name}")
+        if is_passed_on or f"{target}.".startswith(f"{name}."):
+            return name, message
+    return None
+
+
+def _is_logging(node: ast.AST) -> bool:
+    match node:
+        case ast.Call(ast.Name(name) | ast.Attribute(attr=name)):
+            return name in _CREATES_LOGGER
+        case ast.Expr(ast.Call(ast.Attribute(owner, name))):
+            return bool(LOGGING.fullmatch(name)) and ast.unparse(owner) != "self"
+        case ast.Compare(ast.Name("__name__"), comparators=[ast.Constant("__main__")]):
+            return True
+    return False
+
+
+def _file_reader(node: ast.AST) -> str | None:
+    """Return the name of the function, if this evidently reads a file."""
+    match node:
+        case ast.Call(ast.Attribute(attr="read_text" | "read_bytes" as name)):
+            return name
+        case ast.Call(ast.Name("open") | ast.Attribute(ast.Name("io" | "codecs"), "open")) as call:
+            modes = call.args[1:2]
+        case (
+            (
+                ast.Call(
+                    ast.Attribute(ast.Call(ast.Name("Path") | ast.Attribute(attr="Path")), "open")
+                ) as call
+            )
+            # The methods of other objects are called `open` too, so these need a second sign.
+            | ast.withitem(ast.Call(ast.Attribute(attr="open"), [] | [ast.Constant()]) as call)
+            | ast.Call(
+                ast.Attribute(attr="load" | "safe_load"),
+                [ast.Call(ast.Attribute(attr="open")) as call, *_],
+            )
+        ):
+            modes = call.args[:1]
+        case _:
+            return None
+    modes += [one.value for one in call.keywords if one.arg == "mode"]
+    return "open" if all("r" in ast.unparse(mode) for mode in modes) else None
+
+
+def _line_of(node: ast.AST) -> int:
+    return next((one.lineno for one in ast.walk(node) if hasattr(one, "lineno")), 0)
+
+
+def _text_of(statement: ast.stmt) -> str:
+    """Extracting the code splits and rewrites imports, so they all count as one statement."""
+    return "import" if isinstance(statement, ast.Import | ast.ImportFrom) else ast.dump(statement)

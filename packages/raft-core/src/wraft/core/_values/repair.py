@@ -1,0 +1,299 @@
+"""Makes a State equal to a copy of it again, by replacing only the parts that differ.
+
+Whether a part can be kept is a stricter question than whether it is equal (``equality``): after
+``self.done = self.todo``, two empty lists are still equal, but have become one. So a mutable object
+is kept only if nothing but its parent refers to it. That also makes it safe to repair in place,
+since it cannot be a global or part of a cycle. The answer may be "no" whenever that is faster,
+because it only decides how much is copied, and so all members get the same result.
+
+A *slice* is a temporary list of a State's values. No value may be in two slices while its
+references are counted.
+"""
+
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
+from copy import deepcopy
+from datetime import date, datetime, time, timedelta
+from decimal import Decimal
+from functools import cache
+from itertools import chain, repeat
+from operator import attrgetter, is_
+from sys import getrefcount
+from types import UnionType
+from typing import Any, Final, Union, get_args, get_origin, get_type_hints
+from uuid import UUID
+
+from wraft.core._pace import Pace, long_step
+from wraft.core._values.copying import copy_of, paced, shallow_copier
+from wraft.core._values.cycles import encode
+from wraft.core._values.structure import (
+    HELD_ONCE,
+    SIMPLE,
+    columns_of,
+    field_names,
+    field_setter,
+    has_only_fields,
+    is_atomic,
+    is_hashable,
+    is_mutable,
+    of_class,
+    slices,
+)
+
+_SLICE: Final = 512
+"""Few enough values to stay in the processor's cache."""
+_FEW: Final = 16
+"""How many values are worth handling one by one."""
+_MAX_DEPTH: Final = 4
+"""Deeper values are replaced whole, because each level repeats a part of the comparison."""
+
+_EXACT_EQUALITY: Final = frozenset({str, int, bool, bytes, bytearray, date, timedelta, UUID})
+_zone: Final = attrgetter("tzinfo", "fold")
+
+
+class _SharedInSource(Exception):
+    """The source may hold an object twice, which copying it part by part would separate."""
+
+
+def repair(
+    target: Any,
+    source: Any,
+    on_progress: Callable[[], None],
+    on_shared: Callable[[], None] = lambda: None,
+) -> None:
+    """Make the fields of ``target`` equal to those of ``source``, sharing nothing mutable.
+
+    :param on_shared: called before ``source`` is separated from the objects that it shares
+    """
+    with long_step(on_progress) as pace:
+        with suppress(_SharedInSource, RecursionError):
+            _Repair(pace, on_progress).repair_fields(target, source, 0)
+            return
+        on_shared()
+        copy_graph(target, source, pace)
+        # If the other reference came from outside, the next repair can be fast again.
+        copy_graph(source, target, pace)
+
+
+class _Repair:
+    """One repair. ``one`` is always a part of the target, and ``other`` a part of the source."""
+
+    def __init__(self, pace: Pace, on_progress: Callable[[], None]) -> None:
+        self._on_progress = on_progress
+        self._pace = pace
+
+    def repair_fields(self, one: Any, other: Any, depth: int) -> None:
+        for name in field_names(type(other)):
+            ones, others = [getattr(one, name, ...)], [getattr(other, name)]
+            if not self._repair_in_place(ones, others, depth):
+                field_setter(type(one))(one, name, self._copy(others)[0])
+
+    def _repair_in_place(self, ones: list[Any], others: list[Any], depth: int) -> bool:
+        """Return whether the slices are the same now. If not, ``ones`` must be replaced."""
+        kind = type(others[0])
+        is_single = len(ones) == 1 and type(ones[0]) is kind
+        if not is_single or depth >= _MAX_DEPTH or _has_shared(ones) or _has_shared(others):
+            return self._can_keep(ones, others)
+        is_long = kind in (list, dict) and len(others[0]) > _SLICE
+        if not is_long and self._can_keep(ones, others):
+            return True
+        if kind is list:
+            self._repair_list(ones[0], others[0], depth + 1)
+        elif kind is dict:
+            self._repair_dict(ones[0], others[0], depth + 1)
+        elif has_only_fields(kind, ones + others) and is_mutable(kind):
+            self.repair_fields(ones[0], others[0], depth + 1)
+        else:
+            return False
+        return True
+
+    def _repair_list(self, one: list[Any], other: list[Any], depth: int) -> None:
+        size = _slice_size(other)
+        for start in range(0, len(other), size):
+            part = slice(start, min(start + size, len(other)))
+            if surplus := len(one) - len(other):
+                if self._can_keep(one[part], other[part]):
+                    continue
+                # Items were probably inserted or removed here, so this aligns the rest.
+                one[start : start + max(surplus, 0)] = [None] * -surplus
+            if not self._repair_in_place(one[part], other[part], depth):
+                one[part] = self._copy(other[part])
+        del one[len(other) :]
+
+    def _repair_dict(self, one: dict[Any, Any], other: dict[Any, Any], depth: int) -> None:
+        while len(one) > len(other):  # New keys come last.
+            one.popitem()
+        if len(one) < len(other) or not self._can_keep_columns(one, other):
+            self._use_keys(one, other)
+        size = _slice_size(other)
+        columns = (slices(column, size) for column in (other, one.values(), other.values()))
+        for keys, ones, others in zip(*columns, strict=True):
+            if not self._repair_in_place(ones, others, depth):
+                one.update(zip(keys, self._copy(others), strict=True))
+
+    def _copy(self, others: list[Any]) -> list[Any]:
+        self._require_unshared(others)
+        return copy_of(others, self._on_progress)
+
+    def _require_unshared(self, others: list[Any]) -> None:
+        self._pace.add(len(others) + _FEW)
+        kinds = [kind for kind in set(map(type, others)) if not is_atomic(kind)]
+        if kinds and _has_shared(others):
+            raise _SharedInSource
+        for kind in kinds:
+            for column in columns_of(kind, of_class(kind, others), hashed=False):
+                for part in slices(column, _SLICE):
+                    self._require_unshared(part)
+
+    def _can_keep_columns(
+        self, ones: Iterable[Any], others: Iterable[Any], *, encode_alike: bool = False
+    ) -> bool:
+        for pair in zip(slices(ones, _SLICE), slices(others, _SLICE), strict=True):
+            if not self._can_keep(pair[0], pair[1], encode_alike=encode_alike):
+                return False
+        return True
+
+    def _can_keep(self, ones: list[Any], others: list[Any], *, encode_alike: bool = False) -> bool:
+        """Whether ``ones`` is as good as a fresh copy of ``others``. When in doubt, it is not."""
+        self._pace.add(len(others) + _FEW)
+        types = list(map(type, others))
+        if types != list(map(type, ones)):
+            return False
+        is_uniform = types.count(types[0]) == len(types)  # faster than hashing them
+        kinds = {types[0]} if is_uniform else set(types)
+        if encode_alike and kinds <= SIMPLE:
+            return True
+        if not all(map(is_atomic, kinds)) and (_has_shared(ones) or _has_shared(others)):
+            return False
+        if is_uniform:
+            return self._can_keep_of_kind(ones, others, encode_alike=encode_alike)
+        for kind in kinds:
+            ours, theirs = of_class(kind, ones), of_class(kind, others)
+            if not self._can_keep_of_kind(ours, theirs, encode_alike=encode_alike):
+                return False
+        return True
+
+    def _can_keep_of_kind(self, ones: list[Any], others: list[Any], *, encode_alike: bool) -> bool:
+        kind = type(others[0])
+        if kind in (set, frozenset):
+            return self._can_keep_sets(ones, others)
+        if kind in (list, dict) or issubclass(kind, tuple):
+            if not encode_alike and list(map(len, ones)) != list(map(len, others)):
+                return False
+        elif not (has_only_fields(kind, ones) and has_only_fields(kind, others)):
+            return _can_keep_scalars(kind, ones, others)
+        if not encode_alike and len(ones) >= _FEW:  # This settles all simple fields in one call.
+            with suppress(Exception):  # The user's values.
+                encode_alike = encode(ones) == encode(others)
+        names = _fields_that_are_not_simple if encode_alike else field_names
+        ours, theirs = columns_of(kind, ones, names=names), columns_of(kind, others, names=names)
+        try:
+            for one, other in zip(ours, theirs, strict=True):
+                if not self._can_keep_columns(one, other, encode_alike=encode_alike):
+                    return False
+        except AttributeError:  # A field was deleted.
+            return False
+        return True
+
+    def _can_keep_sets(self, ones: list[Any], others: list[Any]) -> bool:
+        """``==`` would send no heartbeats, and would take ``{1}`` for ``{True}``."""
+        if list(map(len, ones)) != list(map(len, others)):
+            return False
+        if self._can_keep_columns(chain(*ones), chain(*others)):
+            return True
+        ordered = chain.from_iterable(map(self._in_order_of, others, ones))
+        return self._can_keep_columns(ordered, chain(*others))
+
+    def _in_order_of(self, other: set[Any], one: set[Any]) -> Iterator[Any]:
+        members = dict(zip(one, paced(one, self._on_progress), strict=True))
+        return map(members.get, other, repeat(...))
+
+    def _use_keys(self, one: dict[Any, Any], other: dict[Any, Any]) -> None:
+        """Give ``one`` the keys of ``other``, in their order. A missing value becomes None."""
+        values = list(map(one.get, paced(other, self._on_progress)))
+        one.clear()
+        one.update(zip(other, paced(values, self._on_progress), strict=True))
+
+
+def _can_keep_scalars(kind: type, ones: list[Any], others: list[Any]) -> bool:
+    if kind in _EXACT_EQUALITY:
+        return ones == others
+    if all(map(is_, ones, others)):
+        return True
+    if kind is float:  # NaN is not equal to itself, and -0.0 is equal to 0.0.
+        return encode(ones) == encode(others)
+    if kind is Decimal:
+        return list(map(str, ones)) == list(map(str, others))
+    if kind in (datetime, time):
+        return ones == others and list(map(_zone, ones)) == list(map(_zone, others))
+    return False
+
+
+def _has_shared(values: list[Any]) -> bool:
+    """Whether a slice has a mutable value that something besides its parent refers to."""
+    counts = list(map(getrefcount, values))
+    if sum(counts) == HELD_ONCE * len(counts):
+        return False
+    shared = tuple(one for one, count in zip(values, counts, strict=True) if count > HELD_ONCE)
+    kinds = [kind for kind in set(map(type, shared)) if not is_atomic(kind)]
+    return bool(kinds) and (any(map(is_mutable, kinds)) or not is_hashable(shared))
+
+
+def _slice_size(container: list[Any] | dict[Any, Any]) -> int:
+    return min(max(len(container) // _FEW, 1), _SLICE)
+
+
+@cache
+def _fields_that_are_not_simple(kind: type) -> tuple[str, ...]:
+    try:
+        hints = get_type_hints(kind)
+    except (NameError, TypeError):
+        return field_names(kind)
+    return tuple(name for name in field_names(kind) if not _is_simple(hints.get(name)))
+
+
+def _is_simple(hint: Any) -> bool:
+    members = get_args(hint) if get_origin(hint) in (Union, UnionType) else (hint,)
+    return all(type(member) is type and member in SIMPLE for member in members)
+
+
+def copy_graph(target: Any, source: Any, pace: Pace) -> None:
+    """Copy all fields slowly, but with their cycles and the objects that occur twice.
+
+    ``deepcopy`` alone would run ``__post_init__`` again, and send no heartbeats.
+    """
+    getattr(target, "__dict__", {}).clear()  # It may have cached properties.
+    copies: dict[int, Any] = {id(source): target}
+    unfilled = [source]
+
+    def copy(value: Any) -> Any:
+        kind: Any = type(value)
+        if is_atomic(kind):
+            return value
+        if id(value) in copies:
+            return copies[id(value)]
+        pace.add()
+        if kind in (list, dict) or has_only_fields(kind, [value]):
+            unfilled.append(value)
+            new = kind() if kind in (list, dict) else shallow_copier(kind)(value)
+        elif kind is tuple:
+            new = tuple([copy(item) for item in value])
+        elif kind in (set, frozenset):
+            new = value.copy()
+        else:
+            new = value
+            with suppress(TypeError):  # as in `copy_of`
+                new = deepcopy(value, copies)
+        copies[id(value)] = new
+        return new
+
+    while unfilled:
+        original = unfilled.pop()
+        new = copies[id(original)]
+        if type(original) is list:
+            new.extend(map(copy, original))
+        elif type(original) is dict:
+            new.update({key: copy(value) for key, value in original.items()})
+        else:
+            for name in field_names(type(original)):
+                field_setter(type(new))(new, name, copy(getattr(original, name)))

@@ -1,0 +1,192 @@
+"""The banner and the dialogs for versions set aside, daily versions and files."""
+
+from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
+from typing import Any, Final
+
+from wraft.core import RaftError, StorageError
+from wraft.core.host import Contents
+from wraft.web import html as h
+from wraft.web._shell.model.daily_versions import saved_at
+from wraft.web._shell.model.earlier_versions import EarlierVersions, Version
+from wraft.web._shell.page.urls import format_fragment
+from wraft.web._shell.storage.cluster_store import has_data
+from wraft.web._shell.storage.data_file import BadFile, encode_file
+from wraft.web._shell.ui.bar import Actions, banners_view
+from wraft.web._shell.ui.document import Document
+from wraft.web._shell.ui.messages import Question, button, dialog, error_text
+from wraft.web._shell.ui.screen import set_aside_banner
+from wraft.web.app import FullRoom, MissingItems
+
+MAX_LISTED: Final = 5
+"""How many items a question names."""
+
+
+class VersionDialogs:
+    """What the user can do with the copies of one cluster, even if its member cannot start."""
+
+    def __init__(self, document: Document, earlier_versions: EarlierVersions) -> None:
+        self._document = document
+        self._earlier_versions = earlier_versions
+        self._listed: list[str] | None = None
+        """The daily versions in the dialog, while it is open."""
+        self._add: Callable[[str], None] | None = None
+        """Exists once a member runs whose app can compare two versions."""
+        self._on_add: Callable[[], None]
+
+    def attach(self, room: FullRoom[Any], on_add: Callable[[], None]) -> None:
+        """Offer to add what is missing to this room, and call `on_add` if the user agrees."""
+        self._on_add = on_add
+        missing = self._earlier_versions.missing
+        self._add = partial(self._ask_to_add, room=room, missing=missing) if missing else None
+        self.draw()
+
+    def save_file(self, read: Callable[[], Contents], *, may_be_wrong: bool) -> None:
+        """Download a state. Warn first if it may be wrong, as people rely on it as their backup."""
+        document = self._document
+        store = self._earlier_versions.store
+
+        def save() -> None:
+            try:
+                text = encode_file(store.app, read(), store.kind)
+            except Exception as error:  # noqa: BLE001  (the app's code)
+                document.messages.show(f"The file could not be made: {error_text(error)}.")
+            else:
+                document.download(text)
+
+        if may_be_wrong:
+            lines = (
+                f"This page cannot read the whole {document.settings.noun} correctly.",
+                "Items in the file may be missing or wrong. Keep your earlier files.",
+            )
+            question = Question("Save an incomplete file?", lines, "Save it anyway", "Cancel")
+            document.dialog.ask(question, save)
+        else:
+            save()
+
+    def draw(self) -> None:
+        """Show the banner if there is an old version, and the dialog if it is open."""
+        self._document.show("old-version", lambda: (self._banner(), self._dialog()))
+
+    def _banner(self) -> h.Child:
+        if not (versions := self._earlier_versions.set_aside()):
+            return None
+        first = versions[0]
+        noun = self._document.settings.noun
+        actions: Actions = {
+            "save-old-version": lambda: self._document.download(first.text),
+            "delete-old-version": partial(self._ask_to_delete, first),
+        }
+        if self._add:
+            actions["add-old-version"] = partial(self._add, first.text)
+        banner = set_aside_banner(first, noun, more=len(versions) - 1, can_add=bool(self._add))
+        return banners_view("Old version", [banner], actions)
+
+    def open_dialog(self) -> None:
+        """List the daily versions."""
+        self._listed = self._earlier_versions.daily.items()
+        self.draw()
+
+    def _close_dialog(self) -> None:
+        self._listed = None
+
+    def _dialog(self) -> h.Element:
+        if self._listed is None:
+            return dialog("versions", None, self._close_dialog)
+        noun = self._document.settings.noun
+        content = (
+            h.h2("Earlier versions", id="raft-versions"),
+            h.p(
+                f"This device keeps a version from each day you open this {noun}, and from before "
+                "others delete a lot. They stay a month, if there is space.",
+                not self._listed and " It has none at the moment.",
+            ),
+            h.ul(map(self._row, self._listed), class_="rows"),
+            h.p(
+                button("Close", "close-versions", self._close_dialog, "", autofocus=True),
+                class_="buttons",
+            ),
+        )
+        return dialog("versions", content, self._close_dialog)
+
+    def _row(self, item: str) -> h.Element:
+        def choose(action: Callable[[str], None]) -> None:
+            self._close_dialog()
+            self.draw()  # first, because closing moves the focus
+            action(self._earlier_versions.daily.read(item))
+
+        add = self._add
+        restore = partial(self._ask_to_restore, saved_at(item))
+        actions = h.span(
+            add and button("Add what is missing…", "add-version", partial(choose, add)),
+            button("Restore…", "restore-version", partial(choose, restore)),
+            class_="actions",
+        )
+        return h.li(h.b(self._document.time_text(saved_at(item))), actions, key=item)
+
+    def _ask_to_restore(self, seconds: int, file: str) -> None:
+        document = self._document
+        noun = self._document.settings.noun
+        lines = (
+            f"The version of {document.time_text(seconds)} gets its own link.",
+            f"The current {noun} stays as it is, under “Your {noun}s”.",
+            "Others see the restored one only if you invite them to it.",
+        )
+        question = Question(f"Restore it as a new {noun}?", lines, "Restore", "Cancel")
+        document.dialog.ask(question, lambda: document.spawn(self._restore(file)))
+
+    async def _restore(self, file: str) -> None:
+        try:
+            key = await self._earlier_versions.restore(file)
+        except (BadFile, StorageError) as error:
+            self._document.messages.show(f"This version was not restored: {error_text(error)}.")
+        else:
+            self._document.window.location.hash = format_fragment(key, "/")
+
+    def _ask_to_add(self, file: str, room: FullRoom[Any], missing: MissingItems) -> None:
+        """Name the items that only the old version has, and propose them if the user agrees."""
+        if not has_data(room.status):  # All items would seem to be missing.
+            self._document.messages.show("Wait until this device has joined again.", "note")
+            return
+        try:
+            old = self._earlier_versions.state_in(file)
+        except BadFile as error:
+            self._document.messages.show(str(error))
+            return
+
+        def add() -> None:
+            self._on_add()
+            # Compare again, because somebody may have added them meanwhile.
+            for _, command in list(missing(room.optimistic_state, old)):
+                if command is not None:
+                    with suppress(RaftError):  # The room has shown it.
+                        room.propose(command)
+
+        items = list(missing(room.optimistic_state, old))
+        dialog = self._document.dialog
+        if names := [f"“{text}”" for text, command in items if command is not None]:
+            more = f" and {len(names) - MAX_LISTED} more" if len(names) > MAX_LISTED else ""
+            lines = [
+                f"Only the old version has {', '.join(names[:MAX_LISTED])}{more}.",
+                "This includes what somebody has deleted since.",
+                "Everybody who has this link will see what you add.",
+            ]
+            dialog.ask(Question("Add what is missing?", lines, "Add it", "Change nothing"), add)
+        elif items:
+            lines = ["Only the old version has this. Tell the people concerned:"]
+            lines += [f"“{text}”" for text, _ in items]
+            question = Question("This cannot be added automatically", lines, "Done", "Later")
+            dialog.ask(question, partial(self._earlier_versions.retire, file))
+        else:
+            self._document.messages.show("The old version has nothing more to add.", "note")
+
+    def _ask_to_delete(self, version: Version) -> None:
+        question = Question(
+            f"Delete the old version of this {self._document.settings.noun}?",
+            ("Anything only in that version is lost permanently, unless you saved it as a file.",),
+            confirm="Delete",
+            cancel="Keep it",
+            is_destructive=True,
+        )
+        self._document.dialog.ask(question, partial(self._earlier_versions.delete, version))
