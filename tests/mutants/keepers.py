@@ -65,7 +65,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "migrate never gets a state that cannot be stored",
         "test_a_correcting_release_heals_a_wrong_value",
         "core/_state_machine/program.py",
-        "self._take_over_unstorable(old)",
+        "self._take_over_unstorable(old, version)",
         "raise",
     ),
     Mutant(
@@ -136,8 +136,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a client may name another member as its sender",
         "test_a_client_that_is_no_member_cannot_be_a_member_or_a_timer",
         "core/_driver/driver.py",
-        "if batch.sender:",
-        "if batch.sender == 'owner:':",
+        "if batch.sender or batch.is_owner:",
+        "if batch.is_owner:",
     ),
     Mutant(
         "a rollback returns to the state before an installed snapshot",

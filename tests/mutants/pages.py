@@ -8,7 +8,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "the newest code applies the entries of earlier releases",
         "test_no_edit_changes_existing_data",
         "core/_state_machine/switching.py",
-        "release is None or release == self.own.release",
+        "release is None or self.own.release in (release, None)",
         "release is None or release in self.releases.usable",
     ),
     Mutant(
@@ -22,7 +22,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a member runs other code that has the number of the cluster's release",
         "test_other_code_is_not_mistaken_for_the_release",
         "core/_state_machine/switching.py",
-        "release is None or release == self.own.release",
+        "release is None or self.own.release in (release, None)",
         "release is None or release.number == self.own.version",
     ),
     Mutant(

@@ -108,8 +108,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a watch needs no right",
         "test_a_token_reads_only_with_the_right_to",
         "node/_service/client_server.py",
-        "self.caller.check_read()",
-        "ask.wait or self.caller.check_read()",
+        "self.caller.check_read()\n            if not self._has_read:",
+        "if not self._has_read:",
     ),
     Mutant(
         "a batch may name the session of another token",

@@ -79,9 +79,9 @@ def test_a_phone_shows_eight_slots_and_all_of_a_long_title(two: tuple[Window, Wi
         add(one, f"Tool {number}")
     one.page.get_by_label("Title").fill("The tools of all who live in Linden Street")
     one.page.get_by_label("Title").press("Enter")
-    title = other.page.locator(".booking h1 span")
+    title = other.page.locator(".booking h1")
     expect(title).to_contain_text("Linden Street")
-    assert title.evaluate("(title) => title.scrollWidth <= title.parentElement.clientWidth")
+    assert title.evaluate("(title) => title.scrollWidth <= title.clientWidth")
     last, bar = other.page.locator(".slots li").nth(7).bounding_box(), other.by_id("saving")
     assert last is not None
     assert last["y"] + last["height"] <= bar.evaluate("(bar) => bar.getBoundingClientRect().top")

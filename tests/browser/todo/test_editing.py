@@ -72,10 +72,10 @@ def test_a_click_on_another_checkbox_saves_and_completes_that_item(window: TodoW
 
 
 def test_an_unchanged_title_is_not_saved(window: TodoWindow) -> None:
-    # The browser removes the line break from the input's value: this is no change by the user.
+    # Saving would turn the line break into a space, which is no change by the user.
     window.remote({"type": "add", "id": "f" * 16, "title": "two\nlines"})
     window.begin_edit(0)
-    expect(window.edit).to_have_value("twolines")
+    expect(window.edit).to_have_value("two\nlines")
     window.edit.press("Enter")
     expect(window.editing).to_have_count(0)
     window.expect_proposed()

@@ -17,7 +17,7 @@ from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import A, Member, member
 from tests.waiting import eventually
 from wraft.core import BlockingNode, Context, Node
-from wraft.core import _clients as clients
+from wraft.core import _threads as clients
 from wraft.core._threads import NodeThread
 from wraft.core.errors import (
     CommandFailed,

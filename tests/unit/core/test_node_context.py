@@ -15,7 +15,11 @@ from tests.unit.core.state_machine.table import Player, Table
 from tests.waiting import eventually
 from wraft.core import CommandFailed, Context, Environment, InvalidConfig, Node, Refused, command
 from wraft.core._driver.proposals import Proposals
-from wraft.core._state_machine.sessions import encode_timer_entry
+from wraft.core._state_machine.sessions import (
+    SessionCommands,
+    encode_session_commands,
+    encode_timer_entry,
+)
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core.errors import MalformedMessage
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -121,8 +125,8 @@ async def test_queued_commands_keep_the_sender_that_they_were_given() -> None:
         for sender, is_owner in ("ann", False), ("ann", True), ("ben", False), ("", False):
             alone.host.enqueue(Senders.sign(), sender=sender, is_owner=is_owner)
         alone.host.enqueue(Senders.sign(fails=True))
-        with pytest.raises(InvalidConfig, match="sender has 131 characters"):
-            alone.host.enqueue(Senders.sign(), sender="x" * 125, is_owner=True)
+        with pytest.raises(InvalidConfig, match="sender has 129 characters"):
+            alone.host.enqueue(Senders.sign(), sender="x" * 129, is_owner=True)
     async with start(A) as node:
         await eventually(lambda: [item.error is not None for item in node.host.queued] == [True])
         assert node.state.seen == [("ann", False), ("ann", True), ("ben", False), (A, False)]
@@ -138,9 +142,12 @@ async def test_a_client_that_is_no_member_cannot_be_a_member_or_a_timer() -> Non
     async with member() as node:
         await node.read(lambda _: None)
         port = ClientPort(node.host, "script", Mock())
-        for sender in A, B, "client:other", "owner:":
+        for sender in A, B, "client:other":
             with pytest.raises(MalformedMessage, match="cannot name a sender"):
                 port.propose(*batch(sender))
+        as_owner = SessionCommands("script", 1, 1, (b"",), is_owner=True)
+        with pytest.raises(MalformedMessage, match="cannot name a sender"):
+            port.propose(1, encode_session_commands(as_owner))
         with pytest.raises(MalformedMessage, match="must have a command"):
             port.propose(1, encode_timer_entry([1]))
         port.propose(*batch(""))

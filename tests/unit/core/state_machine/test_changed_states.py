@@ -16,7 +16,8 @@ from wraft.core.errors import UnsupportedVersion
 
 
 def load(old: Any, new: Any) -> Any:
-    serializer_of(new).load(serializer_of(old).save())
+    saver, loader = (serializer_of(one, releases_of(type(one)).number) for one in (old, new))
+    loader.load(saver.save())
     return new
 
 

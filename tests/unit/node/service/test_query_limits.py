@@ -20,8 +20,9 @@ from tests.unit.core.cluster import A, B, node_with
 from tests.unit.core.releases import Code, builds_in
 from tests.unit.node.service.serving import serve, slow_down
 from tests.waiting import eventually
-from wraft.core import Context, Node, QueryFailed, command, query
+from wraft.core import Context, QueryFailed, command, query
 from wraft.core._commands import codec
+from wraft.core.host import Host
 from wraft.core.memory import MemoryNetwork
 from wraft.node import Rights
 from wraft.node._member.requests import RunQuery
@@ -180,7 +181,7 @@ async def test_the_watches_of_a_token_do_not_delay_others_long_after_it_is_gone(
 async def test_few_queries_pay_for_a_comparison_of_the_whole_state(
     server: Any, how: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(Node, "undo_changes", compare := Mock(return_value=False))
+    monkeypatch.setattr(Host, "undo_changes", compare := Mock(return_value=False))
     reader = Reader(server)
     for _ in range(32):
         reader.ask(how, "first", count=0)

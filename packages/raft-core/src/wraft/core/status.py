@@ -108,8 +108,8 @@ class PeersStatus(Struct, frozen=True, kw_only=True):
     """Connected voters that are more than ``Config.storage_timeout`` behind, usually because of a
     stalled disk. The leader reports them to all members."""
     voter_priorities: dict[NodeId, int] = {}
-    """The ``Config.voter_priority`` of this member and of each peer that has reported one: 2 for a
-    process, 1 for a browser window, 0 for a phone on battery; see also ``Config.is_volatile``."""
+    """The ``Config.voter_priority`` of this member and of each peer that has reported one. See
+    also ``Config.is_volatile``."""
     incompatible: dict[NodeId, str] = {}
     """Connected peers with an incompatible version, and a message on which member to update."""
     in_cluster: tuple[NodeId, ...] = ()

@@ -50,7 +50,7 @@ class Caller(Struct, frozen=True):
 
     def check_batch(self, port: ClientPort, request: Count, batch: SessionCommands) -> None:
         """Check a batch that a token has sent."""
-        if batch.client != port.name or batch.sender or batch.first != request:
+        if batch.client != port.name or batch.sender or batch.is_owner or batch.first != request:
             raise PermissionDenied("this token may propose only in its own session")
         if not batch.commands:
             raise PermissionDenied("this token may not propose an empty batch")

@@ -271,7 +271,8 @@ if (canRun) {
   offerAlternatives(
     `Three windows need three host names, but this site has ${origins.length || "none listed"}.`,
   );
-} else if (await answers(origins[0])) {
+} else if (await answers(`${origins[0]}/healthz`)) {
+  // Our server lets no other origin load its files, but any answer to this path will do.
   const href = origins[0] + location.pathname + location.search;
   refuse(
     "The windows run at ",
