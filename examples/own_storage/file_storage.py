@@ -9,10 +9,12 @@ import secrets
 import tempfile
 from collections.abc import Callable
 from pathlib import Path
+from zlib import crc32
 
 from msgspec import Struct
 
 from wraft.core import Context, Journal, Node, command
+from wraft.core.errors import JournalDamaged
 from wraft.core.memory import MemoryNetwork
 
 
@@ -28,9 +30,12 @@ class FileStorage:
     async def load(self) -> Journal:
         self._file.seek(0)
         checkpoint, records = None, []
-        while head := self._file.read(5):
+        while head := self._file.read(9):
             self._last = self._file.tell() - len(head)
-            record = self._file.read(int.from_bytes(head[1:], "big"))
+            # A wrong length would make the rest of the file look like one torn record.
+            if len(head) == 9 and head != _with_checksum(head[:5]):
+                raise JournalDamaged(f"{self._path} is damaged at byte {self._last}")
+            record = self._file.read(int.from_bytes(head[1:5], "big"))
             if head[:1] == b"c":
                 checkpoint = record
             else:
@@ -79,11 +84,16 @@ class FileStorage:
         self._file = self._path.open("a+b", buffering=0)
 
     async def close(self) -> None:
+        self._error = OSError("the journal is closed")
         self._file.close()
 
 
 def _frame(kind: bytes, record: bytes) -> bytes:
-    return kind + len(record).to_bytes(4, "big") + record
+    return _with_checksum(kind + len(record).to_bytes(4, "big")) + record
+
+
+def _with_checksum(head: bytes) -> bytes:
+    return head + crc32(head).to_bytes(4, "big")
 
 
 class Settings(Struct):

@@ -9,6 +9,7 @@ import pytest
 
 from examples.own_storage.file_storage import FileStorage
 from tests.examples.programs import run_readme
+from wraft.core.errors import JournalDamaged
 from wraft.testing.conformance import StorageConformance
 
 
@@ -28,3 +29,15 @@ class TestFileStorage(StorageConformance):
 
 def test_a_restarted_member_has_what_it_stored() -> None:
     assert run_readme("own_storage").split() == ["None", "red", "blue"]
+
+
+async def test_a_damaged_length_is_not_taken_for_a_torn_record(tmp_path: Path) -> None:
+    storage = FileStorage(path := tmp_path / "journal")
+    for record in b"one", b"two":
+        storage.append(record, lambda _: None)
+    await storage.close()
+    path.write_bytes(b"r\1" + path.read_bytes()[2:])
+    storage = FileStorage(path)
+    with pytest.raises(JournalDamaged):
+        await storage.load()
+    await storage.close()

@@ -9,8 +9,8 @@ VERSION_BUGS = (
     Bug(
         "edited code applies the entries of the release with its number",
         "_program_of",
-        "release == self.own.release",
-        "release.number == self.own.release.number",
+        "self.own.release in (release, None)",
+        "release.number == self.own.version",
         ("releases",),
         "edits",
     ),

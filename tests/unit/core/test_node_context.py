@@ -127,6 +127,9 @@ async def test_queued_commands_keep_the_sender_that_they_were_given() -> None:
         alone.host.enqueue(Senders.sign(fails=True))
         with pytest.raises(InvalidConfig, match="sender has 129 characters"):
             alone.host.enqueue(Senders.sign(), sender="x" * 129, is_owner=True)
+        not_a_bool: Any = None  # No member could decode an entry with it.
+        with pytest.raises(InvalidConfig, match="is_owner is None"):
+            alone.host.enqueue(Senders.sign(), is_owner=not_a_bool)
     async with start(A) as node:
         await eventually(lambda: [item.error is not None for item in node.host.queued] == [True])
         assert node.state.seen == [("ann", False), ("ann", True), ("ben", False), (A, False)]

@@ -43,7 +43,7 @@ async def torn(tmp_path: Path) -> Path:
     path = tmp_path / "journal"
     async with node_with(FileStorage(path)) as node:
         await node.propose(KeyValue.put("key", "before"))
-    path.write_bytes(path.read_bytes() + b"r\0\1\0\0torn")
+    path.write_bytes(path.read_bytes() + b"r\0\1")
     return path
 
 

@@ -124,3 +124,14 @@ def test_members_and_test_tools_refuse_it_but_a_draft_does_not(project: Project)
     with pytest.raises((InvalidState, AssertionError), match=r"os\.getenv"):
         check_conformance(shop, shop.sell())
     Node(shop())
+
+
+def test_a_state_with_its_own_snapshot_may_read_files_only_outside_of_commands(
+    project: Project,
+) -> None:
+    methods = """
+    def snapshot(self) -> bytes: return b""
+    def restore(self, data: bytes) -> None: open("scratch").read()"""
+    check_state(project.shop("", f"pass{methods}")())
+    with pytest.raises(InvalidState, match=r"uses open\(\)"):
+        check_state(project.shop("", f"open('limit').read(){methods}")())

@@ -1,5 +1,6 @@
 """Each mistake in an update gets advice, and following it literally leaves the data correct."""
 
+import py_compile
 import re
 import shutil
 import sys
@@ -229,6 +230,16 @@ async def test_no_series_of_incomplete_deployments_converts_money_twice(
         if number == 5 or rng.random() < 0.5:
             balance += unit
             assert await project.pay(unit) == balance
+
+
+async def test_bytecode_that_converts_does_not_start_without_its_folder(project: Project) -> None:
+    project.release(EUROS, CENTS)
+    source = project.folder / "generated_bank.py"
+    py_compile.compile(str(source), f"{source}c")
+    source.unlink()
+    async with project.packaged(with_releases=0):
+        with pytest.raises(InvalidState, match="_releases folder is missing"):
+            await project.pay(100)
 
 
 async def test_a_client_without_its_folder_is_rejected(project: Project) -> None:

@@ -193,4 +193,4 @@ class Advice(Struct, frozen=True, kw_only=True):
     accept_replay: str = "`Admin.take_snapshot(accept_replay=True)`"
     """How to continue with a state that a replay has changed."""
     closed: str = "it takes no more commands"
-    """What follows from a cluster being closed."""
+    """What a caller is told if the cluster is closed (``wraft.core.host.CLOSED``)."""

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from operator import call
 from typing import Any, Final, Generic, Protocol, TypeVar, overload
 
-from wraft.core._checks import check_node_id, check_type
+from wraft.core._checks import check_flag, check_node_id, check_type
 from wraft.core._commands import Call, Outcome
 from wraft.core._config import Advice
 from wraft.core._driver.apply import apply_to_copy
@@ -184,8 +184,9 @@ class Host(Generic[S_co]):
         :param is_owner: ``Context.is_owner``; stored with the command
         :raises Overloaded, TooLarge, Stopped, TypeError: see ``Node.propose``
         :raises StorageFailed: the ``queue`` could not store the command; it is not applied
-        :raises InvalidConfig: ``sender`` is too long
+        :raises InvalidConfig: ``sender`` is too long, or ``is_owner`` is not a bool
         """
+        check_flag("is_owner", is_owner)
         if sender:
             check_node_id(sender, "sender")
         driver = self._started()

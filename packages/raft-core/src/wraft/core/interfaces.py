@@ -33,11 +33,12 @@ else:
 class Transport(Protocol):
     """Carries messages between members. It may drop, delay, duplicate or reorder them.
 
-    A message arrives whole or not at all.
+    A message arrives whole or not at all. Members that lose their connection must reconnect.
     """
 
     max_payload: int
-    """The size in bytes of the largest payload that ``send`` accepts."""
+    """The size in bytes of the largest payload that ``send`` accepts. A ``Node`` needs at least
+    272 KiB, so a transport with smaller packets must split and reassemble messages."""
 
     async def start(
         self,
@@ -193,7 +194,7 @@ class Storage(Protocol):
         ...
 
     async def close(self) -> None:
-        """Release all resources. ``done`` must not be called afterwards.
+        """Release all resources. No ``done`` of an earlier write may be called afterwards.
 
         This must be idempotent, and must work without ``load``. A program may call it while the
         member is still running, so reject later records with ``done(error)``.

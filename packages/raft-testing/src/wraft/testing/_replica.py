@@ -110,7 +110,7 @@ class Replica(Generic[S_co]):
         require_proposable(data, sender)
         number, self._next = self._next, self._next + 1
         batch = SessionCommands(
-            "replica", number, number, (data,), sender=sender, is_owner=is_owner
+            "replica", number, number, (data,), sender=sender, is_owner=bool(is_owner)
         )
         _, _, (outcome,) = machine.apply(encode_session_commands(batch))
         self._raise_nondeterminism()

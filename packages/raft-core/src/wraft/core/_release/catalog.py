@@ -140,7 +140,7 @@ class Releases:
         :param is_volatile: the member stores nothing, so only its commands can outlast it
         :raises InvalidState: the code must be released first
         """
-        if self.own is None or self.own in self.all or self.is_under_test:
+        if self.is_draft or self.own in self.all or self.is_under_test:
             return
         endangers_data = not is_volatile and (self.all or self._converts_data)
         if endangers_data or self.converts_commands:

@@ -122,7 +122,7 @@ def _place_in_source(kind: type, path: str, use: _Use) -> str:
 class _Search:
     """Searches one module.
 
-    :param functions_may_read: allow files in functions, since a library may save itself to one
+    :param functions_may_read: allow files outside of commands, since a library may save to one
     """
 
     def __init__(self, source: str | bytes, *, functions_may_read: bool) -> None:
@@ -146,7 +146,8 @@ class _Search:
         if found := self._check(node, may_read=may_read):
             self.lines.setdefault(_Use(*found, self._statement), _line_of(node))
             return
-        may_read |= self._functions_may_read and isinstance(node, ast.FunctionDef)
+        if isinstance(node, ast.FunctionDef) and not _is_command(node):
+            may_read |= self._functions_may_read
         for child in ast.iter_child_nodes(node):
             self._visit(child, may_read=may_read)
 
@@ -200,6 +201,11 @@ def _rule_for(target: str) -> tuple[str, str] | None:
         if is_passed_on or f"{target}.".startswith(f"{name}."):
             return name, message
     return None
+
+
+def _is_command(function: ast.FunctionDef) -> bool:
+    decorators = map(ast.unparse, function.decorator_list)
+    return function.name == "apply" or any("command" in one for one in decorators)
 
 
 def _is_logging(node: ast.AST) -> bool:
