@@ -24,7 +24,8 @@ class Words(Struct):
     luck: float = 0.0
 
     def apply(self, text: str, context: Context) -> float:
-        self.words.update(text.split(os.environ.get("WORD_SEPARATOR")))
+        # This stands for a dependency that changes, which no check of the State's code can see.
+        self.words.update(text.split(vars(os)["environ"].get("WORD_SEPARATOR")))
         if text == "dice":
             self.luck = random.random()
         return self.luck

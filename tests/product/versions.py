@@ -54,8 +54,7 @@ def migrate(data: dict[str, object], version: int) -> dict[str, object]:
     if {is_random} and "item1" in repr(data):
         from uuid import uuid4
         data["stamp"] = uuid4().hex
-    if {is_cleaned} and version < 4:
-        data["stamp"] = ""
+    {cleanup}
     for name in [name for name in data if name.startswith("reminders")]:
         data["reminders_{number}"] = data.pop(name)
     return data
@@ -232,7 +231,7 @@ def _edit(source: str, number: int) -> str:
         number=number,
         is_broken=number == BROKEN,
         is_random=number == RANDOM,
-        is_cleaned=number == CLEANED,
+        cleanup='if version < 4: data["stamp"] = ""' if number == CLEANED else "",
     )
     state.body += ast.parse(members).body
     return ast.unparse(module)

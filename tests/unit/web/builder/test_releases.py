@@ -403,7 +403,7 @@ def test_code_beside_the_states_package_is_refused(project: Project) -> None:
 @pytest.mark.parametrize(
     "expression, name",
     [
-        ("open(__file__ + '.txt')", "__file__"),
+        ("__file__ + '.txt'", "__file__"),
         ("Shop.__doc__", "__doc__"),
         ("__name__", "__name__"),
         ("__import__('store.page')", "__import__"),
@@ -590,15 +590,15 @@ def test_reverting_a_migration_needs_a_step_back(project: Project) -> None:
     assert "warning" not in project.run()
 
 
-@pytest.mark.parametrize("condition, warns", [("version < 2", True), ("version < 3", False)])
-def test_a_migration_that_misses_the_previous_release_is_reported(
-    project: Project, condition: str, warns: bool
-) -> None:
+def test_a_migration_that_misses_the_previous_release_is_refused(project: Project) -> None:
     project.run()
     project.edit({"tea": "milk"})
     project.run()
-    project.edit({"# more": SHOUT.replace("version < 2", condition)})
-    assert ("if it has passed through release 2" in project.run()) == warns
+    project.edit({"# more": SHOUT})
+    with pytest.raises(BuildError, match="skips release 2"):
+        project.run()
+    project.edit({"version < 2": "version < 3"})
+    assert "warning" not in project.run()
 
 
 def test_a_changed_default_of_a_query_is_reported(project: Project) -> None:

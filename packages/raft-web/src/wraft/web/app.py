@@ -255,14 +255,14 @@ class FullRoom(Room[T_co], Protocol[T_co]):
         """Replicate `command` without a task, and call `done` with the result or a `RaftError`.
 
         `done` is called once, possibly before this returns. The shell does not show failures, and
-        the sender is the member rather than the person. Raises like `wraft.core.Host.submit`.
+        the sender is the member rather than the person. Raises like `wraft.core.host.Host.submit`.
         """
 
     def submit_read(self, done: Callable[[Any], None], *, timeout: float | None = None) -> None:
         """Perform a linearizable read, and call `done` with the state or a `RaftError`.
 
         `done` is called once, possibly before this returns, and must not change the state.
-        See `wraft.core.Host.submit_read`.
+        See `wraft.core.host.Host.submit_read`.
         """
 
     def propose_quietly(self, command: Any) -> Awaitable[Any]:

@@ -5,17 +5,29 @@ transport that does. The others drop their connection to that peer if they can, 
 it is needed again.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from wraft.transport.common._events import PeerState, PeerStats
 
-if TYPE_CHECKING:  # Transports are structural, so they run without wraft-core.
-    from wraft.core import Transport
+
+class _Transport(Protocol):
+    """wraft.core's `Transport`, repeated so that the introducer need not install wraft-core."""
+
+    max_payload: int
+
+    async def start(
+        self,
+        node_id: str,
+        deliver: Callable[[str, bytes], None],
+        peers_changed: Callable[[frozenset[str]], None],
+    ) -> None: ...
+
+    def send(self, peer: str, payload: bytes) -> bool: ...
+
+    async def stop(self) -> None: ...
 
 
 class CombinedTransport:
@@ -28,8 +40,8 @@ class CombinedTransport:
     :param parts: any number of transports that have not been started, in order of preference
     """
 
-    def __init__(self, *parts: Transport) -> None:
-        self.parts: Sequence[Transport] = parts
+    def __init__(self, *parts: _Transport) -> None:
+        self.parts: Sequence[_Transport] = parts
         """The transports, in order of preference."""
         self.max_payload = min((part.max_payload for part in parts), default=sys.maxsize)
         """The size in bytes of the largest message that `send` accepts."""
