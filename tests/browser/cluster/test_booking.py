@@ -88,6 +88,20 @@ def test_a_phone_shows_eight_slots_and_all_of_a_long_title(two: tuple[Window, Wi
 
 
 @pytest.mark.nightly
+def test_the_organiser_corrects_and_reorders_slots_on_a_phone(two: tuple[Window, Window]) -> None:
+    organiser, guest = two
+    add(organiser, "Dril")
+    organiser.page.set_viewport_size({"width": 360, "height": 664})
+    organiser.page.get_by_role("button", name="Edit slots").click()
+    organiser.page.get_by_label("Label: Dril").fill("Drill")
+    organiser.page.keyboard.press("Enter")
+    expect(organiser.page.get_by_label("Move down: Drill")).to_be_in_viewport(ratio=1)
+    organiser.page.get_by_label("Move up: Drill").click()
+    expect(guest.page.locator(".slots strong")).to_have_text(["Drill", "Ladder"])
+    assert [violations(organiser.page, *shape) for shape in SHAPES] == [[]] * len(SHAPES)
+
+
+@pytest.mark.nightly
 def test_the_focus_moves_on_when_somebody_else_removes_or_takes_a_slot(
     two: tuple[Window, Window],
 ) -> None:

@@ -31,13 +31,12 @@ def scores_panel(
 
 
 def _tile(name: str, score: Score | None) -> h.Element:
-    in_flight = PLANS[name].outstanding
-    label = f"{name.capitalize()} writes" + (f", {in_flight} at a time" if in_flight > 1 else "")
+    label = h.dt(f"{name.capitalize()} writes", title=f"{PLANS[name].outstanding} at a time")
     value: h.Child = h.small("not measured yet")
     if score is not None:
         latency = h.small(f"{milliseconds(score.median_ms)} each (median)")
         value = f"{rate(score.writes_per_second)}/s ", latency
-    return h.div(h.dt(label), h.dd(value, data_testid=f"score-{name}"), key=name)
+    return h.div(label, h.dd(value, data_testid=f"score-{name}"), key=name)
 
 
 def _headline(scores: Mapping[int, Score]) -> str:

@@ -224,7 +224,7 @@ function refuse(...explanation) {
 // Says why there are no windows, and what works instead.
 function offerAlternatives(reason) {
   refuse(`${reason} You can still try these:`);
-  byId("share").hidden = !isSecureContext;
+  byId("share").hidden = document.querySelector("nav").hidden = !isSecureContext; // Apps need one.
   byId("alternatives").hidden = false;
 }
 
