@@ -168,6 +168,8 @@ def test_a_small_laptop_shows_each_new_item_in_all_windows(demo: Demo) -> None:
         for window in demo.windows:
             for shown in range(max(1, number - 3), number + 1):
                 expect(window.app.get_by_text(f"item {shown}")).to_be_in_viewport(ratio=0.9)
+    demo.page.get_by_role("button", name="Take the last seat").click()
+    expect(demo.refused_window().app.get_by_text("Not saved")).to_be_in_viewport(ratio=0.9)
 
 
 @pytest.mark.nightly
@@ -216,6 +218,7 @@ def test_a_leader_that_is_cut_off_commits_nothing_until_it_is_back(demo: Demo) -
     second.add("tea")
     last.expect_saved("tea")
     leader.expect_saved()
+    expect(demo.page.locator("#path")).to_contain_text("directly")
     leader.press("Reconnect")
     for window in demo.windows:
         window.expect_saved("tea", "milk")

@@ -98,7 +98,7 @@ class BenchPage:
         if self._run.running:
             return f"Running in this window: {self._run.description}."
         for member in self._reporter.others:
-            if run := members.run(member):
+            if members.is_connected(member) and (run := members.run(member)):
                 return f"Running in {members.name(member)}: {run}."
         return ""
 

@@ -28,7 +28,7 @@ class Timer(Struct, frozen=True, array_like=True, gc=False):
     command: bytes
     is_duration: bool = False
     """If True, ``when`` is the duration of a ``call_later``, and the timer is due only once an
-    entry names it (``_driver.countdowns``)."""
+    entry names it."""
     version: Count = 0
     """The number of the release that set it (``conversion``)."""
 

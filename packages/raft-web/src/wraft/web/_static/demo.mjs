@@ -28,7 +28,7 @@ function survey(windows) {
     pending: running.filter(({ report }) => report.pending > 0),
     lastIndex: Math.max(0, ...running.map(({ report }) => report.log.at(-1)?.index ?? 0)),
     lastCommand: leader?.report.log.findLast((entry) => entry.command && entry.isCommitted),
-    usesRelay: running.some(({ report }) => report.isRelayed),
+    usesRelay: present.some(({ report }) => report.isRelayed),
     isServerDown: running.length > 0 && running.every(({ report }) => report.introducer === "lost"),
   };
 }
@@ -149,6 +149,7 @@ function race(windows) {
       propose(one, "retitle", { title: `Last seat: ${one.name}`, old: SEAT });
   });
   propose(rivals[0], "add", { title: SEAT });
+  rivals[1].panel.scrollIntoView({ block: "nearest" }); // The Python may have pushed it down.
 }
 
 function run(origins) {

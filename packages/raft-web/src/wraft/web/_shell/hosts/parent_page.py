@@ -138,6 +138,7 @@ class ParentPage:
 def _report_of(presenter: Presenter) -> Report:
     room = presenter.room
     status = presenter.node.status()
+    links = room.internals.links.values()
     entries = latest_entries(presenter.node.host, _SEARCHED_ENTRIES)
     headline = presenter.document.window.document.querySelector("[data-headline]")
     error = status.error or ("" if status.connected else presenter.network.error(status))
@@ -150,7 +151,7 @@ def _report_of(presenter: Presenter) -> Report:
         has_leader=status.leader is not None,
         voters=len(status.voters) if status.configuration.settled else 0,
         peers=len(status.connected),
-        is_relayed=any(link.via_keeper for link in room.internals.links.values()),
+        is_relayed=any(link.via_keeper and link.state == "connected" for link in links),
         commit_index=status.commit_index,
         log=log_rows(entries, status.commit_index),
         pending=sum(change.error is None for change in room.changes),
