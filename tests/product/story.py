@@ -215,7 +215,9 @@ class Story:
             disk = self._bot_disks[key] if action in stored else {}
             if action == "worker":
                 disk = {"storage": MemoryStorage()}
-            self._bot = Bot(version, key, self.oracle.on_acknowledged, disk)
+            self._bot = Bot(
+                version, key, self.oracle.on_acknowledged, disk, is_released=number != EDITED
+            )
             self.world.start_bot(self._bot)
 
     async def _operate(self, action: str) -> None:

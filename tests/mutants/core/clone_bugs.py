@@ -107,7 +107,7 @@ CLONE_BUGS = (
         "two clones with equal random generators have equal nonces",
         "__aenter__",
         "restored, token_hex(8)",
-        'restored, f"{self._rng.getrandbits(64):016x}"',
+        'restored, f"{int(self._rng.random() * 2**64):016x}"',
         (),
         shown_by=_TWINS,
     ),
