@@ -127,6 +127,9 @@ class NativeConnection:
     async def _finish(self) -> None:
         # Wait for the current step: cancelled, it would leave sockets behind. It takes up to five
         # seconds if a STUN or TURN server does not answer.
+        #
+        # No upstream issue is known. Cancel it instead when aioice closes the sockets of a
+        # cancelled `gather_candidates`.
         if self._task is not None:
             await asyncio.wait({self._task})
         await close_connection(self._connection, self._association)
@@ -191,7 +194,10 @@ _PREFERENCE = {"stun": 0, "turn:udp": 0, "turn:tcp": 1, "turns:tcp": 2}
 accepts STUN over TLS, too, but does not implement it."""
 
 _MAX_PORT = 65_535
-"""aiortc accepts higher ports, and then makes no offer."""
+"""aiortc accepts higher ports, and then makes no offer.
+
+No upstream issue is known. Remove when `parse_stun_turn_uri` rejects them.
+"""
 
 
 def select_ice_servers(servers: Sequence[IceServer]) -> list[RTCIceServer]:
@@ -202,6 +208,8 @@ def select_ice_servers(servers: Sequence[IceServer]) -> list[RTCIceServer]:
     configuration must not disconnect everyone.
 
     Pass the result to aiortc even if it is empty. Otherwise aiortc uses a public STUN server.
+
+    See aiortc/aioice#3. Pass all usable servers when aiortc tries more than the first of each kind.
     """
     found = list(_usable(servers))
     selected = []
@@ -240,6 +248,9 @@ def clean_description(sdp: str) -> str:
     browser knows the addresses of this process, and its first packet shows its own (a
     peer-reflexive candidate, RFC 8445, section 7.3.1.3).
 
+    See the discussion in aiortc/aioice#26. Remove this filter, and the one in `read_candidate`,
+    when aioice resolves names in the background and waits for peer-reflexive candidates.
+
     :raises ValueError: it describes anything but one data channel.
     """
     lines = sdp.splitlines()
@@ -264,6 +275,7 @@ def read_candidate(candidate: Candidate) -> RTCIceCandidate | None:
     try:
         read = candidate_from_sdp(line.removeprefix("candidate:"))
     except AssertionError as error:
+        # No upstream issue is known. Remove when aiortc raises `ValueError` instead.
         raise ValueError("the candidate is too short") from error
     read.sdpMid = candidate.sdp_mid
     # The SDP has one section only, and not every peer sends its index.
