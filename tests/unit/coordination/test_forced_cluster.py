@@ -120,7 +120,7 @@ async def test_a_state_that_fails_at_the_jump_stops_only_its_reads() -> None:
     with patch.object(Coordination, "on_forced_recovery", side_effect=ZeroDivisionError):
         async with node_of(storage) as node:
             await eventually(
-                lambda: "on_forced_recovery has raised" in (node.status().state.error or "")
+                lambda: "on_forced_recovery raised" in (node.status().state.error or "")
             )
     async with node_of(storage) as node:
         assert await Cluster(node).get("a") == "1"

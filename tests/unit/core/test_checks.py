@@ -26,7 +26,7 @@ from wraft.core.interfaces import Journal
         (lambda: check_methods("m", dict, ("get",)), "m is <class 'dict'>, but must be an object"),
         (lambda: check_names("ids", "anna"), "ids is 'anna', but must be a list of strings"),
         (lambda: check_names("ids", None), "ids is None, but must be a list of strings"),
-        (lambda: check_names("ids", ["anna", 5]), "an item of ids is 5, but must be a string"),
+        (lambda: check_names("ids", ["anna", 5]), "an item of ids is 5, but must be a non-empty"),
     ],
 )
 def test_a_wrong_value_is_refused(check: Callable[[], None], error: str) -> None:
@@ -36,7 +36,7 @@ def test_a_wrong_value_is_refused(check: Callable[[], None], error: str) -> None
 
 @pytest.mark.parametrize("value", [5, None, "", b"a", "\ud800"])
 def test_a_node_id_is_text(value: Any) -> None:
-    with pytest.raises(InvalidConfig, match="but must be a string that is not empty"):
+    with pytest.raises(InvalidConfig, match="but must be a non-empty string"):
         check_node_id(value)
 
 

@@ -65,7 +65,7 @@ async def no_task_is_left() -> AsyncIterator[None]:
 @pytest.mark.parametrize(
     "arguments,error",
     [
-        ({"node_id": ""}, "node_id is '', but must be a string"),
+        ({"node_id": ""}, "node_id is '', but must be a non-empty string"),
         ({"storage": None}, "a node with a transport also needs a storage"),
         ({"transport": MemoryNetwork}, "but must be an object with start, send, stop"),
         ({"config": {}}, "config is {}, but must be a Config"),
@@ -200,7 +200,7 @@ async def test_a_stopped_node_shows_its_state_and_accepts_nothing() -> None:
     assert (storage.closed, transport.stopped) == (1, 1)
     assert node.status().error == "this node was stopped"
     assert items(node) == {"k": "1"}
-    with pytest.raises(Stopped, match="takes no proposals"):
+    with pytest.raises(Stopped, match="cannot propose"):
         await node.propose(KeyValue.put("k", "2"))
 
 

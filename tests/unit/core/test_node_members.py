@@ -95,7 +95,7 @@ async def test_refused_changes() -> None:
     "change,error",
     [
         ({"add": B}, f"add is '{B}', but must be a list of strings"),
-        ({"remove": [None]}, "an item of remove is None, but must be a string"),
+        ({"remove": [None]}, "an item of remove is None, but must be a non-empty"),
         ({"add": [5]}, "an item of add is 5"),
         ({"demote": [""]}, "an item of demote is ''"),
         ({"demote": None}, "demote is None"),
@@ -116,7 +116,7 @@ async def test_a_wrong_type_does_not_reach_the_leader(change: dict[str, Any], er
 
 async def test_the_next_leader_and_the_reason_of_a_halt_are_checked() -> None:
     async with member() as node:
-        with pytest.raises(InvalidConfig, match="to is 5, but must be a string"):
+        with pytest.raises(InvalidConfig, match="to is 5, but must be a non-empty"):
             await node.admin.transfer_leadership(5)  # type: ignore[arg-type]
         with pytest.raises(InvalidConfig, match="error is 'over', but must be a RaftError"):
             node.host.halt("over")  # type: ignore[arg-type]

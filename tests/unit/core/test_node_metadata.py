@@ -100,7 +100,7 @@ async def test_metadata_has_a_limit_of_its_own() -> None:
     async with member(bootstrap=True) as node:
         await node.admin.set_metadata({f"token/{n:08}": bytes(200) for n in range(400)})
         for size in (MAX_METADATA_BYTES // 4, MAX_METADATA_BYTES):
-            with pytest.raises(OperationRefused, match=f"may take {MAX_METADATA_BYTES}"):
+            with pytest.raises(OperationRefused, match=f"limited to {MAX_METADATA_BYTES}"):
                 await node.admin.set_metadata({"more": bytes(size)})
         with pytest.raises(OperationRefused, match="did not catch up"):
             await node.admin.change_members(add=[B])

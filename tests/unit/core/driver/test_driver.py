@@ -118,9 +118,9 @@ def test_a_stopped_member_takes_no_requests() -> None:
     rig.driver.halt(Stopped("over"))
     rig.deliver("b", append(9, 1, 1))
     assert rig.raft.term == 1
-    with pytest.raises(Stopped, match="takes no proposals: over"):
+    with pytest.raises(Stopped, match="cannot propose: over"):
         rig.submit()
-    with pytest.raises(Stopped, match="takes no reads: over"):
+    with pytest.raises(Stopped, match="cannot read: over"):
         read(rig)
 
 

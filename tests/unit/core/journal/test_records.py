@@ -134,7 +134,7 @@ def test_a_missing_or_repeated_record_is_an_error(order: list[int], error: str) 
         ([first_record("a"), step(2, 5), step(3, 4)], "record 3 has term 4, after term 5"),
         (
             [first_record("a"), encode_record(Step(2, 1, None, 0, (Entry(2, 1, 1, b""),)))],
-            "record 2 has entries that do not follow",
+            "record 2 has non-consecutive entries",
         ),
         (
             [first_record("a"), encode_record(Step(2, 1, None, 0, (Entry(1, 1, 1, b""),), 2))],
@@ -223,7 +223,7 @@ def test_a_checkpoint_among_the_records_is_an_error() -> None:
 
 def test_a_snapshot_of_a_later_version_is_an_error() -> None:
     record = encode_record(CheckpointRecord(7, "a", 3, None, b"a later format", 2, 1, (), 4))
-    with pytest.raises(UnsupportedVersion, match="has a format of a later version"):
+    with pytest.raises(UnsupportedVersion, match="has a newer format"):
         restore(Journal([], record), "a")
 
 

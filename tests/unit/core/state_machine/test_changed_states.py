@@ -109,7 +109,7 @@ def test_migrate_gets_builtins_and_the_version_that_wrote_them() -> None:
         (lambda data, _: data, "has no field `count`"),
         (lambda data, _: {"totl": data["count"]}, "has no field `totl`"),
         (lambda data, _: {"total": str(data["count"])}, r"Expected `int`.*\$\.total"),
-        (lambda data, _: data["sum"], r"migrate\(data, 1\) has raised KeyError\('sum'\)"),
+        (lambda data, _: data["sum"], r"migrate\(data, 1\) raised KeyError\('sum'\)"),
         (lambda _data, _: None, "must return the data"),
     ],
 )

@@ -233,7 +233,7 @@ def test_a_timer_that_fails_is_logged_and_one_that_refuses_is_not(
     replica = diary()
     for text in "refuse", "fail", "next":
         replica.propose(Diary.plan(110, text))
-    with pytest.raises(CommandFailed, match="a timer has raised KeyError"):
+    with pytest.raises(CommandFailed, match="a timer raised KeyError"):
         replica.advance(10)
     assert caplog.messages == ["the timer write(text='fail') has failed: KeyError('fail')"]
     assert texts(replica) == ["next"]

@@ -148,11 +148,11 @@ async def test_commands_and_queries_raise_the_states_own_refusal(members: Member
 @pytest.mark.parametrize(
     "how, error, message",
     [
-        ("raise", QueryFailed, "misbehave has raised KeyError"),
+        ("raise", QueryFailed, "misbehave raised KeyError"),
         ("loop", QueryFailed, "misbehave was stopped after"),
         ("wrong", QueryFailed, r"result is Decimal\('1'\), but '1'"),
         ("modify", QueryFailed, "misbehave modifies the State"),
-        ("cancel", QueryFailed, "misbehave has raised CancelledError"),
+        ("cancel", QueryFailed, "misbehave raised CancelledError"),
         ("refuse at length", Refused, "xxx"),
         ("refuse in invalid text", Refused, "udc80"),
         ("large", TooLarge, "the result of misbehave has"),

@@ -38,7 +38,7 @@ class Lazy(click.Command):
             advice = f"install wraft{suffix}, see docs/how_to/install.md"
             raise click.UsageError(f"`wraft {info_name}` needs wraft-{package}: {advice}")
         if info_name in GROUPS["web"] and any(CLIENT_TOKEN.search(word) for word in args[0]):
-            raise click.UsageError(f"`wraft {info_name}` takes no client token")
+            raise click.UsageError(f"`wraft {info_name}` does not accept a client token")
         command = self.load()
         if not gc.isenabled():  # See `main`.
             gc.freeze()

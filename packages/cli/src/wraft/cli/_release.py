@@ -38,7 +38,7 @@ def release(
     STATE is module:Class, the name of an installed State, or a web app's folder (default: .).
     """
     if check and (places or discard or amend):
-        raise click.UsageError("--check changes nothing, so it takes no other options")
+        raise click.UsageError("--check changes nothing, so it accepts no other options")
     mode = "check" if check else "amend" if amend else "release"
     for name in names:
         module = "web._tools.cli" if _is_app(name) else "node._cli.release"

@@ -91,7 +91,7 @@ def check_node_id(value: object, name: str = "node_id") -> None:
             pass
         else:
             return
-    raise InvalidConfig(f"{name} is {value!r}, but must be a string that is not empty")
+    raise InvalidConfig(f"{name} is {value!r}, but must be a non-empty string")
 
 
 def printable(text: str) -> str:

@@ -67,7 +67,7 @@ class MemoryNetwork:
 
     def _start(self, transport: "MemoryTransport", node_id: NodeId) -> None:
         if node_id in self._transports:
-            raise RuntimeError(f"member {node_id} is on this network already: stop it first")
+            raise RuntimeError(f"member {node_id} is already on this network: stop it first")
         self._transports[node_id] = transport
         self._notify(self._transports)
 

@@ -388,7 +388,7 @@ async def restore_backup(
     except DecodeError as error:
         raise UnsupportedVersion(f"this version cannot read the backup: {error}") from error
     if (await _read(open_storage(), node_id)).sequence:
-        raise OperationRefused("the storage has a member: restore into an empty one")
+        raise OperationRefused("the storage is not empty: restore into an empty one")
     old, data = saved.configuration, saved.data
     if promote is not None:
         old, data = promote_snapshot(old, data, promote)

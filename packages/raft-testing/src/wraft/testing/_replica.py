@@ -182,4 +182,4 @@ class Replica(Generic[S_co]):
         if self._errors:
             error = self._errors[0]
             self._errors.clear()
-            raise CommandFailed(f"a timer has raised {type(error).__name__}: {error}") from error
+            raise CommandFailed(f"a timer raised {type(error).__name__}: {error}") from error

@@ -329,7 +329,7 @@ class Driver:
         :raises Stopped: the member has stopped; ``done`` is not called
         """
         if self.error is not None:
-            raise Stopped(f"this member takes no reads: {self.error}")
+            raise Stopped(f"cannot read: {self.error}")
         if reason := self.health.error or self.corruption.refusal:
             raise StateFailed(reason)
         now = self.clock()
@@ -377,7 +377,7 @@ class Driver:
         """:raises Stopped: the member has stopped (``Removed`` if it was removed)"""
         if self.error is not None:
             kind = Removed if self.raft.removed else Stopped
-            raise kind(f"this member takes no proposals: {self.error}")
+            raise kind(f"cannot propose: {self.error}")
 
     def _require_serving(self) -> None:
         self.require_running()
@@ -406,7 +406,7 @@ class Driver:
         """
         self.require_running()
         if encoded_size(change.metadata) > MAX_METADATA_BYTES:
-            raise OperationRefused(f"the metadata may take {MAX_METADATA_BYTES} bytes in total")
+            raise OperationRefused(f"metadata is limited to {MAX_METADATA_BYTES} bytes in total")
         if encoded_size(replace(change, metadata=())) > MAX_CONFIGURATION_BYTES:
             raise OperationRefused("the change names too many members: make several smaller ones")
         name, asked = self.requests.operations.change(

@@ -205,7 +205,7 @@ def _timeout_error(item: _Pending) -> RaftError:
         return OperationRefused(reason)
     if item.unanswered:
         return OutcomeUnknown(
-            "no answer in time: the members may have been changed, or may be changed later"
+            "no answer in time: the change may have been made, or may be made later"
         )
     if item.reason:
         return OperationRefused(f"{item.reason}; nothing was changed in time")

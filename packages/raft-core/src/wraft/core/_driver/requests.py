@@ -97,7 +97,7 @@ class Requests:
         if configuration.is_closed:
             return NoLeader(f"{error}; this cluster is closed: {self._advice.closed}")
         if awaits_voters(self._raft):
-            return NoLeader(f"{error}; this cluster takes no commands until more members vote")
+            return NoLeader(f"{error}; this cluster rejects commands until more members vote")
         if configuration.members:
             return error
         return NoLeader(

@@ -157,7 +157,7 @@ def _apply_checkpoint(restored: Restored, data: bytes) -> Log:
     _check_owner(restored, record.node_id)
     snapshot = decode_snapshot(record.snapshot)
     if snapshot is None:
-        raise UnsupportedVersion("the snapshot in the checkpoint has a format of a later version")
+        raise UnsupportedVersion("the snapshot in the checkpoint has a newer format")
     try:
         log = Log(record.entries, base_index=record.base_index, base_term=record.base_term)
     except InvariantBroken as error:
@@ -213,7 +213,7 @@ def _apply_step(restored: Restored, log: Log, record: Step) -> None:
     try:
         log.append(record.entries)
     except InvariantBroken as error:
-        raise JournalDamaged(f"{name} has entries that do not follow: {error}") from error
+        raise JournalDamaged(f"{name} has non-consecutive entries: {error}") from error
     if record.commit_index > log.last_index:
         raise JournalDamaged(f"{name} commits entries that are missing")
     restored.commit_index = max(restored.commit_index, record.commit_index)

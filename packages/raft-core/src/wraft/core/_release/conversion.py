@@ -55,7 +55,7 @@ class Converter:
             command = self._hook(_decode_for_hook(data), version)
             return DROPPED if command is None else _encode_converted(command)
         except (MemoryError, RecursionError, SystemExit) as error:
-            raise StateFailed(f"migrate_command has raised {error!r}") from error
+            raise StateFailed(f"migrate_command raised {error!r}") from error
         except Exception:  # noqa: BLE001 - the user's code, which fails on every member
             if not self._has_logged:  # Otherwise a client could flood the log.
                 self._has_logged = True

@@ -229,7 +229,7 @@ class Program:
         try:
             call()
         except Exception as error:
-            raise StateFailed(f"on_forced_recovery has raised {error!r}: correct it") from error
+            raise StateFailed(f"on_forced_recovery raised {error!r}: correct it") from error
         if self._rollback is not None:
             self._rollback.record_change(call)
         self._on_replaced()

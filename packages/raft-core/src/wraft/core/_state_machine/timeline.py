@@ -69,7 +69,7 @@ class Timeline(Struct, array_like=True, dict=True):
         timers = self.timers
         more = sum((timer is not None) - (number in timers) for number, timer in changes.items())
         if len(timers) + more > MAX_TIMERS:
-            raise OverflowError(f"a state can have {MAX_TIMERS:,} timers: cancel some")
+            raise OverflowError(f"a state can have at most {MAX_TIMERS:,} timers: cancel some")
         for number, timer in changes.items():
             self.next_timer = max(self.next_timer, number + 1)
             if timer is None:

@@ -244,7 +244,7 @@ class StateDecoder:
                 if self._is_draft and not isinstance(error, TypeError):
                     hint = "Remove any step that has already converted the data"
                 raise SchemaMismatch(
-                    f"{self._name}.migrate(data, {written_by}) has raised {error!r}: correct it. "
+                    f"{self._name}.migrate(data, {written_by}) raised {error!r}: correct it. "
                     f"{hint}. The stored data is unchanged"
                 ) from error
             if stored is None:

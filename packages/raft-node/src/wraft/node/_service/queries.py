@@ -197,7 +197,7 @@ class Queries:
         except RaftError:
             raise  # such as `Refused`
         except (Exception, SystemExit, asyncio.CancelledError) as error:
-            raise QueryFailed(f"{name} has raised {error!r:.1000}") from error
+            raise QueryFailed(f"{name} raised {error!r:.1000}") from error
         try:
             return codec.encode_result(query, result, _encode_within_limit)
         except ValueChanged as error:

@@ -158,7 +158,7 @@ class Tokens:
             size -= sizes[oldest]
         if size > _MAX_BYTES:
             raise OperationRefused(
-                f"the tokens would take {size} bytes, but may take {_MAX_BYTES}: revoke some first"
+                f"the tokens need {size} bytes, but the limit is {_MAX_BYTES}: revoke some first"
             )
         return values
 

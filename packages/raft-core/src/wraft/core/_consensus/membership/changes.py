@@ -375,7 +375,7 @@ def _why_invalid(configuration: Configuration, target: Configuration) -> str | N
     size = encoded_size(target.metadata)
     if size > MAX_METADATA_BYTES and size > encoded_size(configuration.metadata):
         return (
-            f"the cluster's metadata, such as its tokens, would take {size} bytes, but may take "
-            f"{MAX_METADATA_BYTES} at most: delete some first"
+            f"the cluster's metadata, such as its tokens, needs {size} bytes, but is limited to "
+            f"{MAX_METADATA_BYTES}: delete some first"
         )
     return None

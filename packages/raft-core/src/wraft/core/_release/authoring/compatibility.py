@@ -339,7 +339,7 @@ def _converted(state: Any, data: bytes, number: int, say: Say) -> Any:
         say(f"warning: test `migrate_command` yourself: it rejects made-up values ({error})")
         return None
     except Exception as error:
-        raise ReleaseError(f"`migrate_command` has raised {error!r} for {given}") from error
+        raise ReleaseError(f"`migrate_command` raised {error!r} for {given}") from error
     if difference(first, second, "command"):
         raise ReleaseError(f"`migrate_command` is not deterministic for {given}")
     if first is None:
