@@ -9,7 +9,7 @@ import pytest
 from tests.unit.core.cluster import node_with
 from tests.unit.core.kept_cluster import CONFIG
 from tests.waiting import eventually
-from wraft.core import Context, Environment, Node, NoLeader, OperationRefused
+from wraft.core import Context, Environment, InvalidConfig, Node, NoLeader, OperationRefused
 from wraft.core._types import CLOSED
 from wraft.core.errors import StorageFailed
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -57,6 +57,23 @@ async def test_no_command_follows_the_closing() -> None:
         with pytest.raises(NoLeader, match="is closed"):
             await node.propose("after", timeout=0.05)
         assert node.state.notes == ["a:before"]
+
+
+async def test_a_closed_cluster_cannot_be_reopened_but_its_successor_accepts_commands() -> None:
+    storage = MemoryStorage()
+    async with AsyncExitStack() as stack:
+        node = await World(stack).start("a", bootstrap=True)
+        await node.propose("before")
+        await node.admin.set_metadata({CLOSED: b""})
+        with pytest.raises(InvalidConfig, match="use prepare_successor"):
+            await node.admin.set_metadata({CLOSED: None})
+        assert node.status().closed
+        with pytest.raises(InvalidConfig, match="cluster has 200 characters"):
+            await node.admin.prepare_successor(storage, cluster="x" * 200, metadata={})
+        await prepare(node, storage)
+        successor = await World(stack).start("a", storage=storage)
+        await successor.propose("after")
+        assert successor.state.notes == ["a:before", "a:after"]
 
 
 async def test_the_successor_has_the_timers_and_applies_each_queued_command_once() -> None:

@@ -70,6 +70,7 @@ async def no_task_is_left() -> AsyncIterator[None]:
         ({"transport": MemoryNetwork}, "but must be an object with start, send, stop"),
         ({"config": {}}, "config is {}, but must be a Config"),
         ({"bootstrap": "yes"}, "bootstrap is 'yes', but must be True or False"),
+        ({"snapshot_on_exit": "no"}, "snapshot_on_exit is 'no', but must be True, False or None"),
         ({"queue": 5}, "queue is 5, but must be an object with items"),
         ({"environment": {}}, "environment is {}, but must be an Environment"),
     ],

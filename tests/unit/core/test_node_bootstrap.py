@@ -1,6 +1,7 @@
 """`Admin.bootstrap` starts a cluster at a running node."""
 
 from contextlib import AsyncExitStack
+from typing import Any
 
 import pytest
 
@@ -8,8 +9,8 @@ from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import A, B, C, items, member
 from tests.waiting import eventually
 from wraft.core._state_machine.timeline import Contents, Timeline
-from wraft.core.errors import OperationRefused, StorageFailed
-from wraft.core.host import prepare_bootstrap
+from wraft.core.errors import InvalidConfig, OperationRefused, StorageFailed
+from wraft.core.host import MAX_METADATA_BYTES, prepare_bootstrap
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
 
@@ -53,3 +54,26 @@ async def test_a_first_state_that_does_not_fit_starts_no_cluster() -> None:
         await prepare_bootstrap(storage, A, Contents(KeyValue({"first": "x" * 2000}), Timeline()))
     async with member(A, storage=storage) as node:
         assert (node.status().voters, items(node)) == ((), {})
+
+
+@pytest.mark.parametrize(
+    "node_id,metadata,error",
+    [
+        ("x" * 200, {}, "node_id has 200 characters"),
+        (A, {"x" * 200: b""}, "a name in the metadata has 200 characters"),
+        (A, {"k": "secret"}, "'k' must be bytes, not str$"),
+        (A, {"k": bytes(MAX_METADATA_BYTES)}, f"limited to {MAX_METADATA_BYTES} bytes"),
+    ],
+    ids=["long id", "long name", "text", "too large"],
+)
+async def test_invalid_first_contents_leave_the_storage_usable(
+    node_id: str, metadata: dict[str, Any], error: str
+) -> None:
+    storage = MemoryStorage()
+    with pytest.raises(InvalidConfig, match=error):
+        await prepare_bootstrap(storage, node_id, Contents(KeyValue(), Timeline(), metadata))
+    valid = {"k": bytes(MAX_METADATA_BYTES - 16)}
+    await prepare_bootstrap(storage, A, Contents(KeyValue(), Timeline(), valid))
+    network = MemoryNetwork()
+    async with member(A, storage=storage, network=network), member(B, network=network) as other:
+        await eventually(lambda: other.admin.metadata == valid)

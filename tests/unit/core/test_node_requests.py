@@ -314,3 +314,15 @@ async def test_salvage_includes_uncommitted_entries_and_leaves_the_state_alone()
         await eventually(lambda: logged.was_proposed)
         contents, pending = leader.host.salvage()
         assert (contents.state, pending, items(leader)) == (KeyValue({"k": "1"}), (waiting,), {})
+
+
+async def test_salvage_includes_metadata_that_is_not_known_to_be_committed() -> None:
+    network = MemoryNetwork()
+    async with three(network=network) as members:
+        leader = leader_of(members)
+        await leader.admin.set_metadata({"k": b"1"})
+        isolate(network, leader, members)
+        with pytest.raises(OutcomeUnknown):
+            await leader.admin.set_metadata({"k": b"2"}, timeout=0.01)
+        assert leader.host.salvage()[0].metadata == {"k": b"2"}
+        assert leader.host.contents.metadata == {"k": b"1"}

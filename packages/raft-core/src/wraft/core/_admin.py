@@ -24,7 +24,7 @@ from wraft.core._driver.operations import OperationDone
 from wraft.core._driver.state_transfer import encode_backup
 from wraft.core._journal.startup import begin_with_snapshot
 from wraft.core._state_machine import Contents, StateMachine
-from wraft.core._types import Index, NodeId
+from wraft.core._types import CLOSED, Index, NodeId
 from wraft.core._wire.messages import LogSurvey, MembersChange, StateChunk
 from wraft.core.errors import InvalidConfig, OperationRefused, RaftError, StateFailed, Stopped
 from wraft.core.interfaces import State, Storage
@@ -165,7 +165,7 @@ class Admin:
 
         :param values: maps names of up to 128 characters to values, or to None to delete them.
             Other names are unaffected. WRaft reserves names that begin with "link/" or "token/",
-            and "link", which closes the cluster to further commands
+            and "link", which closes the cluster to further commands and cannot be deleted
         :param expected_index: the ``metadata_index`` that you read. If the metadata or membership
             has changed since, the update is rejected: read again and retry
         :param timeout: in seconds; 30 with the default ``Config``
@@ -178,6 +178,8 @@ class Admin:
         ):
             raise InvalidConfig("values must be a dict from names to bytes or None")
         check_names("values", list(values))
+        if CLOSED in values and values[CLOSED] is None:  # A successor would lack later commands.
+            raise InvalidConfig("a closed cluster cannot be reopened: use prepare_successor")
         if expected_index is not None:
             check_number("expected_index", expected_index, whole=True, may_be_zero=True)
         if expected_index == 0:
@@ -317,6 +319,7 @@ class Admin:
         :param cluster: the id of the new cluster
         :param metadata: the new cluster's metadata; none is inherited
         :raises OperationRefused: this cluster is not closed
+        :raises InvalidConfig: ``cluster`` or ``metadata`` is invalid; nothing was written
         :raises StateFailed: this member's state lacks entries, or cannot be saved
         :raises StorageError: the storage rejected a record, or belongs to another member
         """

@@ -234,7 +234,7 @@ class Host(Generic[S_co]):
             return self.contents, self.queued
         copy = apply_to_copy(log.slice(applied + 1, log.last_index + 1), driver.machine)
         pending = tuple(item for item in self.queued if item.outcome_in(copy.sessions) is None)
-        metadata = driver.audit.configuration.metadata_by_name
+        metadata = driver.raft.configuration.metadata_by_name
         return Contents(copy.state, copy.timeline, metadata), pending
 
     # --- other people's queries, also during an update -----------------------------------------

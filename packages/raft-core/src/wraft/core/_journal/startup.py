@@ -15,7 +15,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from wraft.core._consensus.configuration import Configuration, decode_configuration
+from wraft.core._checks import check_node_id
+from wraft.core._consensus.configuration import Configuration, decode_configuration, encoded_size
 from wraft.core._consensus.effects import Checkpoint
 from wraft.core._consensus.log import Restored, Snapshot
 from wraft.core._consensus.membership.other_clusters import are_other_apps, wrong_app, wrong_mode
@@ -28,7 +29,7 @@ from wraft.core._journal.records import (
     synced_record,
 )
 from wraft.core._state_machine import Contents, StateMachine
-from wraft.core._types import CLOSED, CONFIGURATION, DRAFT, NodeId, Release
+from wraft.core._types import CLOSED, CONFIGURATION, DRAFT, MAX_METADATA_BYTES, NodeId, Release
 from wraft.core._wire.records import Incarnation
 from wraft.core.errors import InvalidConfig, StorageFailed, Superseded
 from wraft.core.interfaces import Journal, Storage, TearingStorage
@@ -98,11 +99,12 @@ def latest_configuration(restored: Restored) -> Configuration:
 async def prepare_bootstrap(storage: Storage, node_id: NodeId, contents: Contents) -> None:
     """Prepare a new member to bootstrap a cluster on its next start.
 
-    :param storage: an empty storage, not yet loaded; it is closed on return
+    :param storage: not yet loaded, and closed on return. A used storage is left unchanged
     :param contents: the cluster's initial data, which joining members receive as a snapshot. After
         an error or a crash, the member has none of it and does not bootstrap
     :raises StorageFailed: the storage rejected a record
     :raises InvalidState: the state cannot be saved
+    :raises InvalidConfig: ``node_id`` or the metadata is invalid; nothing was written
     """
     try:
         machine = StateMachine(contents.state)
@@ -130,6 +132,8 @@ async def begin_with_snapshot(
     a member has already used is left unchanged, because it may contain a vote.
     """
     try:
+        check_node_id(node_id)
+        _check_first_configuration(first)
         restored = restore(await storage.load(), node_id)
         if restored.snapshot or restored.entries or restored.term > BOOTSTRAP_TERM:
             return
@@ -155,6 +159,17 @@ async def begin_with_snapshot(
         await _wait_for(partial(storage.checkpoint, record))
     finally:
         await storage.close()
+
+
+def _check_first_configuration(first: Configuration) -> None:
+    """Reject what the member could store, but could not read back or send to others."""
+    check_node_id(first.cluster, "cluster")
+    for name, value in first.metadata:
+        check_node_id(name, "a name in the metadata")
+        if type(value) is not bytes:  # Errors must not show values, which may be secret.
+            raise InvalidConfig(f"the metadata {name!r} must be bytes, not {type(value).__name__}")
+    if encoded_size(first.metadata) > MAX_METADATA_BYTES:
+        raise InvalidConfig(f"metadata is limited to {MAX_METADATA_BYTES} bytes in total")
 
 
 async def _write_first_records(
