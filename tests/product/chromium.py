@@ -23,6 +23,7 @@ from tests.product.versions import FIRST, Version, versions_of
 from tests.product.world import Connectivity, Element
 from tools.harness.browsers import launch_options
 from tools.harness.introducer import IntroducerProcess
+from tools.harness.repository import ROOT
 from tools.harness.site import build_site
 from wraft.core import Viewer
 from wraft.transport.common import ViewKey
@@ -214,7 +215,7 @@ class ChromiumWorld:
 
 @cache
 def _site_of(version: Version) -> Path:
-    if version is versions_of(version.app)[FIRST]:
+    if version.folder.is_relative_to(ROOT / "apps"):
         return build_all()
     return build_site(version.folder.with_name(f"site{version.folder.name}"), str(version.folder))
 

@@ -13,11 +13,7 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 
 from wraft.core import MsgpackDecoder, Refused
-from wraft.core.unstable import (
-    DecodedEntry,
-    SessionCommands,
-    latest_entries,
-)
+from wraft.core.unstable import DecodedEntry, SessionCommands, latest_entries
 from wraft.transport.common import JsonDecoder
 from wraft.web._shell.page.urls import is_own_origin
 from wraft.web._shell.ui.connection import UNREACHABLE
