@@ -135,6 +135,8 @@ async def test_direct_connections_outlive_the_server_and_heal_silently(homes: Ho
     _, b, _ = await homes.form_bench("WebRTC")
     await homes.hosts.break_connections("b")
     await run_bench(b, iterations=1)
+    # The page draws on a timer, so until then its table may still show the broken connections.
+    await b.get_by_test_id("bench-state").filter(has_text="No benchmark is running").wait_for()
     await wait_for_paths(b, "WebRTC")
     await server.kill()
     await run_bench(b, iterations=100)

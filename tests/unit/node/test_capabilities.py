@@ -9,17 +9,15 @@ from msgspec import Struct
 from examples.own_storage.file_storage import FileStorage
 from tests.keyvalue import KeyValue
 from wraft.core import InvalidConfig, Node, Storage, interfaces
-from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.memory import MemoryStorage
 from wraft.node import Metrics
 from wraft.node._member.network import Network, parts_of
 from wraft.node.testing import PartitionedTransport, Partitions
 
 
 def node_with(storage: Storage, state: Struct | None = None) -> Node[Any]:
-    transport = MemoryNetwork().transport()
-    return Node(
-        state or KeyValue(), node_id="a", storage=storage, transport=transport, bootstrap=True
-    )
+    # A snapshot would replace the journal, and so hide a torn record that was left in it.
+    return Node(state or KeyValue(), node_id="a", storage=storage, snapshot_on_exit=False)
 
 
 def capabilities(value: object) -> set[type]:
