@@ -95,7 +95,7 @@ def test_a_killed_process_reports_a_replay_that_differs_and_keeps_its_data(
     member.kill()
 
     monkeypatch.setenv("WORD_SEPARATOR", "e")
-    member.start_without_waiting(*STEADY)
+    member.start(*STEADY)
     wait_until(lambda: "does not reproduce the state" in member.log)
     doctor = " ".join(member.call("doctor").out.split())
     assert "it differs in: words" in doctor
