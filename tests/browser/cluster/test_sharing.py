@@ -135,7 +135,10 @@ def test_a_family_whose_list_is_paused_continues_under_a_new_link(make_world: Ma
     bob.picture("old-version-first")
     tap(bob, "Add what is missing…")
     tap(bob, "Add it")
-    tap(bob, "Add them")
+    # If Bob was the leader, the old version had his bread, so the titles match before this reload.
+    with bob.page.expect_event("domcontentloaded"):
+        tap(bob, "Add them")
+    bob.wait_for("running")
     bob.expect_titles("Milk", "Jam", "Bread")
     add_and_leave(bob, "Eggs")
     for phone in eve, ann:
