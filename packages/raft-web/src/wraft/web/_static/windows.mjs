@@ -125,7 +125,7 @@ class AppWindow {
     const isReachable = await answers(this.url);
     if (!isMissing()) return;
     this.#startError = isReachable
-      ? `${this.url.host} must serve this site, and list ${location.host} in its frame-ancestors header.`
+      ? `${this.url.host} answers, but its page has not loaded yet. If it does not load, check that the host serves this site and lists ${location.host} in its frame-ancestors header.`
       : `${this.url.host} cannot be reached. Check that the server is running, and its name and certificate.`;
     this.#group.update();
   }
