@@ -76,3 +76,23 @@ def test_nothing_refers_to_a_node_whose_event_loop_has_ended() -> None:
     del task
     gc.collect()
     assert nodes[0]() is None
+
+
+async def test_a_node_keeps_running_in_a_task_that_nothing_else_refers_to() -> None:
+    """Pyodide's `runPythonAsync` runs a page's code in such a task."""
+    node = member(bootstrap=True)
+    started = asyncio.Event()
+
+    async def main() -> None:
+        async with node:
+            started.set()
+            await asyncio.Future()
+
+    reference = weakref.ref(asyncio.create_task(main()))
+    await started.wait()
+    gc.collect()
+    task = reference()
+    assert task is not None
+    await node.propose(PUT)
+    task.cancel()
+    await asyncio.wait([task])
