@@ -45,10 +45,14 @@ def test_a_plain_page_keeps_a_write_that_a_killed_browser_forgot(
     a = visit(context, "a")
     key = a.evaluate("location.hash")
     b, c = visit(own_browser.launch(), "b", key), visit(context, "c", key)
+    # Two members can commit the promotion of the third before that one has stored it.
+    has_stored_voters = """() => {
+        const { voters, configuration, log } = raftStatus();
+        const isStored = log.durable_index >= configuration.index;
+        return voters.length == 3 && configuration.settled && isStored;
+    }"""
     for page in (a, b, c):
-        page.wait_for_function(
-            "raftStatus().voters.length == 3 && raftStatus().configuration.settled"
-        )
+        page.wait_for_function(has_stored_voters)
     flushed = b.evaluate("({...localStorage})")
 
     c.close()
