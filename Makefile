@@ -175,6 +175,10 @@ test-browsers: python npm browser relays hosts ## run all browser tests in both 
 test-containers: python npm browser ## test the compose file, with backup and restore; needs Docker, and ports 80, 443 and 8765
 	@$(PYTEST) tests/deploy/in_containers.py
 
+.PHONY: test-dependencies
+test-dependencies: python npm chromium ## run an aiortc cluster and the quick tier with the newest and the lowest dependencies
+	@$(REPORT_TIME); $(BIN)/python -m tools.dependencies
+
 .PHONY: flakes
 flakes: python npm browser relays hosts servers ## find flaky tests by freezing processes and delaying sockets: TESTS=tests/unit/node, SEED=
 	@$(BIN)/python -m tools.flakes $(RUN_SEED) $(TESTS) -n 3 --dist worksteal
@@ -248,10 +252,11 @@ lock: python ## update the lock files for Python, npm and each page
 	@$(BIN)/uv lock --quiet --upgrade
 	@{ $(LOCK_HEADER); $(EXPORT) --all-packages; } >requirements/dev.txt
 	@{ $(LOCK_HEADER); $(EXPORT) --only-group demo; } >requirements/demo.txt
-	@echo "== Locking the npm packages"
-	@npm install --package-lock-only
-	@cd packages/raft-web/src/wraft/web/_tools/builder/npm && \
-	    npm install --package-lock-only --omit-lockfile-registry-resolved
+	@{ $(LOCK_HEADER); $(EXPORT) --only-group server; } >requirements/server.txt
+	@echo "== Locking the npm packages, at the versions in each package.json"
+	@for lock in $$(git ls-files '*package-lock.json'); do \
+	    (cd $$(dirname $$lock) && npm update --package-lock-only --omit-lockfile-registry-resolved); \
+	done
 	@echo "== Locking the packages of the pages, at the versions that the tests run"
 	@$(MAKE) python npm
 	@rm -f $(PAGES:%=%/wraft.lock) apps/visualization/wraft.lock

@@ -5,6 +5,7 @@ import tomllib
 from pathlib import Path
 
 from tools.harness.repository import ROOT
+from wraft.cli.unstable.options import how_to_install
 
 PLACES = ("*.md", "docs/**/*.md", "packages/*/*.md", "apps/*/*.md", "examples/*/*.md")
 DOCUMENTS = sorted(path for place in PLACES for path in ROOT.glob(place))
@@ -35,11 +36,18 @@ def commands(document: Path) -> list[str]:
     return [line.partition(" #")[0].strip().removeprefix("$ ") for line in lines] + spans
 
 
+def instructions() -> list[Path]:
+    """The files besides documents that tell users what to do: workflows, units and messages."""
+    places = ("deploy/**/*", "examples/*/*.yml", "*/*/src/**/*.py", "*/*/src/**/*.md", CONSTRAINTS)
+    files = (file for place in places for file in ROOT.glob(place))
+    return [file for file in files if file.is_file() and "node_modules" not in file.parts]
+
+
 def install_commands() -> list[str]:
     """Each command of pip in documents, workflows, files for servers and messages."""
     lines = [line for document in DOCUMENTS for line in commands(document)]
-    for place in ("deploy/**/*", "examples/*/*.yml", "packages/*/src/**/*.py", CONSTRAINTS):
-        files = (file for file in ROOT.glob(place) if file.is_file() and file.suffix != ".md")
-        lines += [line for file in files for line in file.read_text().splitlines()]
-    found = (re.search(r"(?<!uv )\bpip install [^`\\]+", line) for line in lines if "pip" in line)
-    return sorted({one[0].rstrip("', ") for one in found if one})
+    lines += [line for file in instructions() for line in file.read_text().splitlines()]
+    lines = [line for line in lines if "pip" in line and "{suffix}" not in line]
+    lines += map(how_to_install, ("", "web", "introducer", "keeper"))
+    found = (re.search(r"(?<!uv )\bpip install [^`\\]+", line) for line in lines)
+    return sorted({command[0].rstrip("', ") for command in found if command})

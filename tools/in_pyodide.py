@@ -38,7 +38,7 @@ def unpack_wheels(names: Sequence[str]) -> Path:
 
     :raises BuildError: a wheel cannot be downloaded
     """
-    with open_pyodide(ROOT, CACHE, print) as pyodide:
+    with open_pyodide(CACHE, print) as pyodide:
         # A new lock file after each `make lock`: it gets the versions that are installed here.
         key = hashlib.sha256((ROOT / "requirements/dev.txt").read_bytes() + str(names).encode())
         wheels = Wheelhouse(pyodide, {}).collect({CACHE / f"{key.hexdigest()[:16]}.lock": names})

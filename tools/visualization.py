@@ -22,7 +22,7 @@ from wraft.web._tools.builder.archives import Program
 from wraft.web._tools.builder.inspection import to_html
 from wraft.web._tools.builder.pages import static_part
 from wraft.web._tools.builder.project import sources
-from wraft.web._tools.builder.pyodide import npm_package, open_pyodide
+from wraft.web._tools.builder.pyodide import open_pyodide
 from wraft.web._tools.builder.site import SiteFolder, app_program, write_python
 from wraft.web._tools.builder.wheels import LOCK, Wheelhouse
 from wraft.web.html import nodes
@@ -40,14 +40,14 @@ def build(folder: Path, say: Say, root: Path = ROOT) -> None:
     :raises BuildError: it cannot be built
     """
     cache = root / "build" / "wraft-web"
-    with open_pyodide(root, cache, say) as pyodide:
+    with open_pyodide(cache, say) as pyodide:
         house = Wheelhouse(pyodide, sources(root))
         wheels = house.collect({root / "apps/visualization" / LOCK: ["wraft-visualization"]})
         out = SiteFolder(folder.resolve())
         # Keep the sources in all wheels, because the page shows the core's code.
         app = app_program(house, "wraft-visualization", wheels)
         (config,) = write_python(out, pyodide, Program([], []), [app])
-    static = write_static(out, npm_package("preact", root, cache, say))
+    static = write_static(out, pyodide.npm_package("preact"))
     python = {"script": f"{static}python.mjs", **config}
     modules = [f"{static}{name}.mjs" for name in ("python", "view", "preact")]
     files = [*modules, f"{config['pyodide']}pyodide.mjs", *config["sizes"]]

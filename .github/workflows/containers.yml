@@ -4,7 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
-    paths: ["deploy/**", "tests/deploy/**", "packages/*/pyproject.toml", wraft-packages.txt]
+    paths: ["deploy/**", "tests/deploy/**", "packages/*/pyproject.toml", requirements/server.txt]
   schedule:
     - cron: "43 3 * * 1"
   workflow_dispatch:

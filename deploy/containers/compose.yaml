@@ -34,12 +34,13 @@ services:
       context: ../..
       dockerfile: deploy/containers/Containerfile
       target: caddy
+    # Start Caddy directly: a shell or `init: true` would lose the capability for ports 80 and 443.
+    # Docker before 24.0.6 also loses it, unless you remove no-new-privileges.
     command: caddy run --adapter caddyfile --config /etc/caddy/Caddyfile
     cap_add: [NET_BIND_SERVICE]
     environment:
       DOMAIN: ${DOMAIN:?}
     volumes: ["certificates:/data"]
-    tmpfs: [/config]
 
 volumes:
   keeper:

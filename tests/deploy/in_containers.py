@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from packaging.utils import canonicalize_name
 from playwright.sync_api import Error, Playwright, expect
 
 from tests.browser.cluster.window import Window
@@ -32,19 +33,43 @@ def run(commands: str, folder: Path) -> None:
     subprocess.run(["bash", "-euc", commands], cwd=folder, env=os.environ | variables, check=True)
 
 
+def output_in(service: str, command: str, folder: Path) -> str:
+    """Run a command in the service's container, and return its output."""
+    run(f"docker compose exec -T {service} {command} </dev/null >output", folder)
+    return (folder / "output").read_text()
+
+
+def pinned_versions(requirements: str) -> set[tuple[str, str]]:
+    pins = re.findall(r"^(\S+)==(\S+)", requirements, re.MULTILINE)
+    return {(canonicalize_name(name), version) for name, version in pins}
+
+
 def documented(text: str) -> str:
     """Return the guide's first block of commands that contains this text."""
     blocks: list[str] = re.findall(r"```sh\n(.*?)```", GUIDE.read_text(), re.DOTALL)
     return re.sub(r"(a\.)?example\.org", "localhost", next(one for one in blocks if text in one))
 
 
+def assert_no_service_runs_as_root(folder: Path) -> None:
+    for service in "wraft", "caddy":
+        user_ids = output_in(service, "grep Uid: /proc/1/status", folder).split()[1:]
+        assert "0" not in user_ids, f"{service} runs as root"
+
+
+def assert_versions_are_locked(folder: Path) -> None:
+    # pip lists our own packages with their folders instead of versions.
+    installed = pinned_versions(output_in("wraft", "pip freeze", folder))
+    locked = pinned_versions((ROOT / "requirements/server.txt").read_text())
+    assert installed
+    assert installed <= locked  # The lock file also covers other platforms.
+
+
 @pytest.fixture
 def folder(tmp_path: Path) -> Iterator[Path]:
     """The folder of the compose file, in a copy of the repository."""
     assert shutil.which("docker"), "This test needs Docker with its Compose plugin."
-    for name in "deploy", "packages", "tools":
+    for name in "deploy", "packages", "requirements", "tools":
         shutil.copytree(ROOT / name, tmp_path / name, ignore=shutil.ignore_patterns(".env"))
-    shutil.copy(ROOT / "wraft-packages.txt", tmp_path)
     (tmp_path / "apps").symlink_to(ROOT / "apps")
     folder = tmp_path / "deploy/containers"
     yield folder
@@ -77,6 +102,8 @@ def test_deploy_update_back_up_and_restore(
 
     run(documented("wraft web build") + documented("DOMAIN="), tmp_path)
     link = visit("#new-kept", add="milk")
+    assert_no_service_runs_as_root(folder)
+    assert_versions_are_locked(folder)
     run(documented("./backup"), folder)
     backup = folder / "keeper.backup"
     assert backup.stat().st_mode & 0o077 == 0
@@ -91,8 +118,11 @@ def test_deploy_update_back_up_and_restore(
     (tmp_path / "rebuilt").rename(tmp_path / "site")
     (tmp_path / "site/new.txt").touch(0o600)
     (tmp_path / "site/leak").symlink_to("/etc/passwd")
+    read_certificates = "find /data/caddy/certificates -name '*.crt' -exec cat {} +"
+    certificates = output_in("caddy", read_certificates, folder)
     run("docker compose up --build --detach", folder)
     wait_until(is_healthy)
+    assert output_in("caddy", read_certificates, folder) == certificates
     assert [client.get(path).status for path in ("/new.txt", "/leak")] == [200, 404]
 
     for damaged in b"", backup.read_bytes()[:-4096]:

@@ -85,8 +85,6 @@ def test_raft_web_builds_the_app_of_its_readme(install: Install, archives: Path)
     (app / "src/tally").mkdir(parents=True)
     (app / "src/tally/__init__.py").write_text(readme("wraft-web")[0])
     (app / "pyproject.toml").write_text(readme("wraft-web", "toml")[0])
-    (app / "package.json").write_text("{}")
-    (app / "node_modules").symlink_to(ROOT / "node_modules")
     run(environment.folder / "bin/wraft", "release", cwd=app)
     command = (environment.folder / "bin/wraft", "web", "build", app, "--out", "site")
     run("env", f"XDG_CACHE_HOME={app / 'cache'}", *command, "--wheels", archives, cwd=app)
@@ -176,22 +174,42 @@ def test_pip_installs_a_package_from_its_folder(folder: str, module: str, instal
 
 
 def test_the_extras_of_wraft_bring_their_commands_and_modules(install: Install) -> None:
-    environment = install("wraft[introducer,keeper,testing,web,webrtc]")
+    environment = install("wraft[introducer,keeper,mqtt,testing,web,webrtc]")
     for command in ("run", "web", "introducer"):
         run(environment.folder / "bin/wraft", command, "--help")
-    environment.python("import aiortc, pytest, uv, wraft.testing")
+    environment.python("import aiomqtt, aiortc, pytest, uv, wraft.testing")
 
 
 @pytest.mark.parametrize(
-    "source", ["deploy/containers/Containerfile", "docs/how_to/host_a_page.md"]
+    "versions", [("pytest==7.2.2", "pluggy==1.0.0"), ("pytest==7.4.4",), ("pytest==8.0.0",)]
+)
+def test_the_plugin_breaks_no_test_that_does_not_use_it(
+    versions: tuple[str, ...], install: Install, tmp_path: Path
+) -> None:
+    python = install("wraft").folder / "bin/python"
+    run(sys.executable, "-m", "uv", "pip", "install", "--python", python, *versions, cwd=tmp_path)
+    (tmp_path / "test_other.py").write_text("def test_other(): pass")
+    assert "1 passed" in run(python, "-m", "pytest", "test_other.py", cwd=tmp_path)
+    if versions[0].startswith("pytest==7"):
+        (tmp_path / "test_ours.py").write_text("def test_ours(raft_cluster): pass")
+        with pytest.raises(AssertionError, match='install "pytest>=8"'):
+            run(python, "-m", "pytest", "test_ours.py", cwd=tmp_path)
+
+
+@pytest.mark.parametrize(
+    "source, pattern",
+    [
+        ("deploy/containers/Containerfile", r"wraft\[([a-z,]+)\]"),
+        ("docs/how_to/host_a_page.md", r"WRaft with the `(\w+)` extra"),
+    ],
 )
 def test_what_is_installed_for_hosting_serves_a_site_with_a_keeper(
-    source: str, install: Install, tmp_path: Path
+    source: str, pattern: str, install: Install, tmp_path: Path
 ) -> None:
-    (packages,) = re.findall(r"wraft\[[a-z,]+\]", (ROOT / source).read_text())
+    (extras,) = re.findall(pattern, (ROOT / source).read_text())
     (tmp_path / "site").mkdir()
     (tmp_path / "site/index.html").touch()
-    program = install(packages).folder / "bin/wraft"
+    program = install(f"wraft[{extras}]").folder / "bin/wraft"
     command = [str(program), "web", "serve", "site", "--port", "0", "--keep", "kept"]
     with subprocess.Popen(command, cwd=tmp_path, stdout=subprocess.PIPE, text=True) as process:
         assert process.stdout is not None

@@ -74,7 +74,10 @@ def declared(name: str, *, extras: bool = False) -> list[Requirement]:
         optional = [
             one for extra in table.get("optional-dependencies", {}).values() for one in extra
         ]
-        return [Requirement(one) for one in (optional if extras else table.get("dependencies", ()))]
+        required = table.get("dependencies", [])
+        if PROJECTS[name].parent.name == "apps":  # `wraft web` adds these to each page.
+            required += ["wraft-core", "wraft-transport-common", "wraft-web"]
+        return [Requirement(line) for line in (optional if extras else required)]
     requirements = map(Requirement, distribution(name).requires or ())
     return [one for one in requirements if one.marker is None or one.marker.evaluate({"extra": ""})]
 

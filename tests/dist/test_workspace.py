@@ -18,6 +18,7 @@ PROJECTS = sorted(
     path.parent for glob in ("packages", "apps") for path in ROOT.glob(f"{glob}/*/pyproject.toml")
 )
 LOCKS = [ROOT / "requirements/dev.txt", ROOT / "package-lock.json", ROOT / "requirements/demo.txt"]
+LOCKS += [ROOT / "requirements/server.txt"]
 LOCKS += sorted(ROOT.glob("benchmarks/*/*/package-lock.json"))
 LOCKS += sorted(ROOT.glob("examples/*/package-lock.json"))
 
@@ -68,7 +69,7 @@ def test_the_lock_has_what_a_package_declares(project: Path) -> None:
             assert requirement.specifier == f"=={table['version']}"
 
 
-@pytest.mark.parametrize("package", ["pyodide", "mqtt"])
+@pytest.mark.parametrize("package", ["pyodide", "mqtt", "preact"])
 def test_the_builder_installs_the_same_packages_elsewhere(package: str) -> None:
     lock = ROOT / "packages/raft-web/src/wraft/web/_tools/builder/npm/package-lock.json"
     theirs, ours = (

@@ -152,7 +152,7 @@ def test_an_introducer_requires_tokens(reader: Reader, tmp_path: Path) -> None:
 
 
 def sign(secret: str) -> str:
-    return jwt.encode({"exp": int(time.time()) + 300}, secret, algorithm="HS256")
+    return jwt.encode({"exp": int(time.time()) + 300}, jwt.Key.load(secret, "HS256"))
 
 
 def test_without_internet(reader: Reader) -> None:

@@ -3,6 +3,7 @@
 import re
 import subprocess
 import sys
+import tomllib
 from pathlib import Path
 
 import pytest
@@ -13,6 +14,7 @@ from tests.documents import (
     OURS,
     blocks,
     install_commands,
+    instructions,
 )
 from tools.harness.repository import ROOT
 
@@ -22,11 +24,32 @@ IN_A_PAGE = {"raft-web", "storage-indexeddb", "storage-localstorage", "transport
 @pytest.mark.parametrize("line", install_commands())
 def test_pip_is_told_where_our_packages_are(line: str) -> None:
     """tests/dist runs these commands with an index of decoys."""
-    for folder in re.findall(r"\./packages/[\w-]+", line):
+    for folder in re.findall(r"\./(?:packages|apps)/[\w-]+", line):
         assert ROOT / folder in OURS.values()
         line = line.replace(folder, "")
     if re.search(r"raft|\./|\.whl|coordination|introducer", line):
         assert f" -c {CONSTRAINTS} " in line
+
+
+def test_no_text_suggests_a_name_that_an_installer_would_look_up() -> None:
+    name = r"(?<![/\w.-])wraft[a-z-]*"
+    suggestion = re.compile(rf"{name}\[[a-z,]+\]|\b(?:[Ii]nstall|add)(?:\]\S+)? [`\"]?{name}\b")
+    suggestions = [
+        f"{file}: {line}"
+        for file in (*DOCUMENTS, *instructions())
+        for line in file.read_text().splitlines()
+        if suggestion.search(line) and " @ git+" not in line and f"-c {CONSTRAINTS}" not in line
+    ]
+    assert suggestions == []
+
+
+def test_no_project_to_copy_lists_our_packages_as_dependencies() -> None:
+    places = ("apps/*", "examples/*", "packages/*/src/**")
+    texts = [file.read_text() for place in places for file in ROOT.glob(f"{place}/pyproject.toml")]
+    texts += [block for document in DOCUMENTS for block in blocks(document, "toml")]
+    for text in texts:
+        dependencies = tomllib.loads(text).get("project", {}).get("dependencies", [])
+        assert not any(name.startswith("wraft") for name in dependencies), text
 
 
 def test_the_constraints_name_the_folder_of_each_package() -> None:

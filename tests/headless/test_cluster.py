@@ -187,7 +187,7 @@ async def test_webrtc_without_aiortc_says_what_to_install(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setitem(sys.modules, "aiortc", None)
-    with pytest.raises(InvalidConfig, match=r"install wraft\[webrtc\]"):
+    with pytest.raises(InvalidConfig, match=r"pip install .\./packages/wraft\[webrtc\]"):
         await LocalCluster(Counter, directory=tmp_path, transport="webrtc").__aenter__()
 
 

@@ -23,7 +23,9 @@ SECRET = "north" * 7
 
 def write_token(file: Path, seconds: float) -> None:
     """Write a token that expires in so many seconds."""
-    file.write_text(jwt.encode({"exp": time.time() + seconds}, SECRET) + "\n")
+    file.write_text(
+        jwt.encode({"exp": time.time() + seconds}, jwt.Key.load(SECRET, "HS256")) + "\n"
+    )
 
 
 @asynccontextmanager

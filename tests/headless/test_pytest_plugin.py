@@ -27,7 +27,7 @@ def empty():
 
 def test_only_the_plugin_is_loaded_without_the_fixture():
     loaded = {name for name in sys.modules if name.startswith(("wraft.", "aiortc"))}
-    assert loaded == {"wraft.node", "wraft.node._pytest_plugin"}
+    assert loaded == {"wraft.node", "wraft.node._pytest_plugin", "wraft.node._fixtures"}
 
 async def test_fails(raft_cluster):
     cluster = await raft_cluster(size=3, state=empty)
@@ -231,5 +231,5 @@ def test_a_timeout_ends_a_command_that_loops_forever(
 def test_without_the_extra_the_error_says_what_to_install(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "wraft.introducer", None)
     monkeypatch.delitem(sys.modules, "wraft.node.testing", raising=False)
-    with pytest.raises(ModuleNotFoundError, match=r"install wraft\[testing\]"):
+    with pytest.raises(ModuleNotFoundError, match=r"pip install .\./packages/wraft\[testing\]"):
         import_module("wraft.node.testing")

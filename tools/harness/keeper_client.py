@@ -47,7 +47,8 @@ class KeeperClient:
         """The index and the term of the entry after which `append` continues."""
         self.passed: deque[frames.KeeperFrame] = deque()
         """Frames that came while `expect` waited for another kind."""
-        self._options = {"max_size": None, "ping_interval": None, "proxy": None} | options
+        defaults = {"max_size": None, "ping_interval": None, "proxy": None}
+        self._options: dict[str, Any] = {**defaults, **options}
         self.socket: ClientConnection
         self.nonce = b""
 

@@ -18,7 +18,7 @@ build-backend = "hatchling.build"
 [project]
 name = "expenses"
 version = "0.1.0"
-dependencies = ["msgspec", "wraft-web"]
+dependencies = ["msgspec"]
 
 [tool.wraft]
 entry = "expenses.page:app"

@@ -39,7 +39,7 @@ def guarded(site: Site, guard: IntroducerProcess) -> Site:
 
 
 def add_token(site: Site, seconds: float) -> None:
-    token = jwt.encode({"exp": time.time() + seconds}, SECRET)
+    token = jwt.encode({"exp": time.time() + seconds}, jwt.Key.load(SECRET, "HS256"))
     site.add("/introducer-token", token)
 
 

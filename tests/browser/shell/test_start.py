@@ -32,7 +32,7 @@ def test_the_front_page_links_to_the_apps_and_the_licences(
     page.goto(f"{site.origins[0]}/")
     expect(page.get_by_role("heading", level=1)).to_have_text("Shared apps")
     page.get_by_role("link", name="Licences").click()
-    expect(page.locator("body")).to_contain_text("pyodide 314.0.7: MPL-2.0")
+    expect(page.locator("body")).to_contain_text("pyodide 314.0.8: MPL-2.0")
     page.go_back()
     page.get_by_role("link", name="counter").click()
     wait_for(page, "running")

@@ -22,7 +22,6 @@ def test_a_page_uses_packages_of_pypi_and_npm(
     profile: BrowserContext, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_CACHE_HOME", str(ROOT / "build"))
-    (tmp_path / "node_modules").symlink_to(ROOT / "node_modules")
     text = (ROOT / "docs/how_to/packages_in_a_page.md").read_text()
     follow(text, tmp_path)
     app = tmp_path / "work/visitors"

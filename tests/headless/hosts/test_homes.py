@@ -39,7 +39,14 @@ class Homes:
     async def serve(self, *, keeper_host: str | None) -> Program:
         keep = ("--keep", str(self._directory / "keeper"), "--keep-host", keeper_host or "")
         options = ("--host", self.hosts.address("server"), "--port", "8000")
-        command = (*WRAFT, "web", "serve", self._site, *options, *(keep if keeper_host else ()))
+        command = (
+            *WRAFT,
+            "web",
+            "serve",
+            str(self._site),
+            *options,
+            *(keep if keeper_host else ()),
+        )
         ready = asyncio.Event()
         server = await self.hosts.run("server", *command, on_line=lambda _: ready.set())
         await server.wait_for(ready.wait())

@@ -83,5 +83,6 @@ def test_refused_settings(settings: dict[str, Any], error: str) -> None:
     ],
 )
 def test_a_journal_refuses_wrong_types(values: dict[str, Any], error: str) -> None:
+    arguments: dict[str, Any] = {"records": [], **values}
     with pytest.raises(InvalidConfig, match=error):
-        Journal(**({"records": []} | values))
+        Journal(**arguments)

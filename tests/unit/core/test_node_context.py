@@ -32,7 +32,7 @@ NOON = 1.8e9
 
 def member(
     name: str = A, now: float = NOON, clock: Callable[[], float] | None = None, **options: Any
-) -> Node[Any]:
+) -> Node[Table]:
     environment = Environment(clock=clock or time.monotonic, wall_clock=lambda: now)
     return node_with(Table(), name, bootstrap=name == A, environment=environment, **options)
 

@@ -147,7 +147,7 @@ SECRET = "north" * 7
 
 def test_only_clients_with_a_token_of_the_site_are_admitted() -> None:
     handshake = make_handshake(token_secret=SECRET)
-    token = jwt.encode({"exp": time.time() + 300}, SECRET)
+    token = jwt.encode({"exp": time.time() + 300}, jwt.Key.load(SECRET, "HS256"))
     assert answer(handshake, f"/v1?room=0&token={token}") == Visitor(SCHOOL)
     refused = answer(handshake, f"/v1?room=0&token={token}x")
     assert isinstance(refused, Visitor)

@@ -164,7 +164,7 @@ def test_the_command_says_why_the_keeper_cannot_start(
     monkeypatch.setitem(sys.modules, "wraft.keeper._postgresql", None)
     assert '"psycopg[binary]"' in error("postgresql://host/database")
     monkeypatch.setitem(sys.modules, "wraft.keeper", None)
-    assert "as wraft[keeper]" in error(tmp_path)
+    assert 'pip install "./packages/introducer[keeper]"' in error(tmp_path)
 
 
 async def test_processes_share_one_database(tmp_path: Path) -> None:

@@ -125,17 +125,21 @@ async def test_a_keeper_for_other_machines_does_not_start_without_a_name(tmp_pat
         await serve(None, keep=str(tmp_path)).__aenter__()
 
 
+def sign(secret: str) -> str:
+    return jwt.encode({"exp": time.time() + 600}, jwt.Key.load(secret, "HS256"))
+
+
 async def test_a_keeper_with_tokens_admits_only_visitors_of_the_site(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("INTRODUCER_TOKEN_SECRET", "s" * 32)
     async with keeper(tmp_path) as server:
-        for token in "", jwt.encode({"exp": time.time() + 600}, "t" * 32):
+        for token in "", sign("t" * 32):
             async with KeeperClient(server.port) as eve:
                 await eve.send(eve.hello(token))
                 assert (await last_refusal(eve)).reason == "token"
         async with KeeperClient(server.port) as ann:
-            await ann.ask(ann.hello(jwt.encode({"exp": time.time() + 600}, "s" * 32)))
+            await ann.ask(ann.hello(sign("s" * 32)))
 
 
 async def test_a_silent_stranger_is_sent_away(tmp_path: Path) -> None:

@@ -48,7 +48,7 @@ def test_missing_packages_of_the_builder_are_named(
         monkeypatch.delitem(sys.modules, name)
     monkeypatch.setitem(sys.modules, "packaging.utils", None)
     assert main(["web", "build", "todo", "--out", str(tmp_path / "site")]) == 1
-    assert "from the same source, as wraft[web]" in capsys.readouterr().err
+    assert 'pip install "./packages/wraft[web]"' in capsys.readouterr().err
 
 
 def test_a_folder_without_a_site_is_not_served(

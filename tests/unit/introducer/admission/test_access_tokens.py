@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.introducer._handshake import find_token_error, token_of
+from wraft.introducer._handshake import check_secret, find_token_error, token_of
 
 SECRET = "north" * 7
 
@@ -20,7 +20,7 @@ def find_problem(token: str | None) -> str | None:
 
 
 def sign(secret: str = SECRET, algorithm: str = "HS256", **claims: Any) -> str:
-    return jwt.encode({"exp": time.time() + 300, **claims}, secret, algorithm=algorithm)
+    return jwt.encode({"exp": time.time() + 300, **claims}, jwt.Key.load(secret, algorithm))
 
 
 def test_a_token_of_the_site_is_valid() -> None:
@@ -38,12 +38,17 @@ def test_any_other_token_is_refused() -> None:
         (sign("south" * 7), "is signed with a different secret"),
         (sign(nbf=now + 300), "is not valid yet"),
         (sign(exp="soon"), "is malformed"),
-        (jwt.encode({}, SECRET), "has no expiry time"),
+        (jwt.encode({}, jwt.Key.load(SECRET, "HS256")), "has no expiry time"),
         (jwt.encode({"exp": now + 300}, "", algorithm="none"), "is malformed"),
         (sign("north" * 13, algorithm="HS512"), "is malformed"),
         ("a.b.c", "is malformed"),
     ):
         assert error in (find_problem(token) or "")
+
+
+def test_a_public_key_is_refused_as_the_secret() -> None:
+    with pytest.raises(ValueError, match="must be a shared secret, not a key"):
+        check_secret("ssh-ed25519 " + "A" * 68)
 
 
 PAGE = Path(__file__).parents[4] / "docs/how_to/run_an_introducer.md"

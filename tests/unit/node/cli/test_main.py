@@ -93,7 +93,7 @@ def test_a_command_names_the_package_that_it_lacks(
 ) -> None:
     monkeypatch.setitem(cli.COMMANDS, "fly", cli.Lazy("wings.cli:main", ""))
     assert main(["fly"]) == 2
-    assert "needs wraft-wings: install wraft[wings], see docs/" in capsys.readouterr().err
+    assert 'pip install "./packages/wraft[wings]"' in capsys.readouterr().err
 
 
 OF_MEMBERS = {"aiortc", "importlib.metadata", "sqlite3", "wraft.core._consensus.raft"}

@@ -227,8 +227,14 @@ async def test_a_damaged_data_directory_fails_immediately(tmp_path: Path) -> Non
 
 
 @pytest.mark.parametrize("depth", [0, 8])
-def test_a_socket_can_be_bound_and_connected(tmp_path: Path, depth: int) -> None:
-    directory = tmp_path.joinpath(*["directory-of-20-char"] * depth)
+@pytest.mark.parametrize("system", ["with /proc", "without /proc"])
+def test_a_socket_can_be_bound_and_connected(
+    tmp_path: Path, depth: int, system: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    if system == "without /proc":
+        monkeypatch.setattr("wraft.node._service.control_socket._DESCRIPTORS", tmp_path / "none")
+    monkeypatch.chdir(tmp_path)
+    directory = Path(*["directory-of-20-char"] * depth)
     directory.mkdir(parents=True, exist_ok=True)
     with socket.socket(socket.AF_UNIX) as server, socket.socket(socket.AF_UNIX) as client:
         with socket_address(directory) as address:
@@ -237,3 +243,5 @@ def test_a_socket_can_be_bound_and_connected(tmp_path: Path, depth: int) -> None
         assert (directory / "control.sock").is_socket()
         with socket_address(directory) as address:
             client.connect(address)
+    assert (directory / "control.sock").is_socket()
+    assert depth == 0 or not Path(address).parent.is_symlink()

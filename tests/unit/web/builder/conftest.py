@@ -53,5 +53,5 @@ def make_app(tmp_path: Path) -> MakeApp:
 @pytest.fixture(scope="session")
 def pyodide() -> Pyodide:
     """The repository's Pyodide and cache: its content takes seconds to make."""
-    with open_pyodide(REPOSITORY, REPOSITORY / "build/wraft-web", print) as opened:
+    with open_pyodide(REPOSITORY / "build/wraft-web", print) as opened:
         return opened

@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.web.builder.conftest import REPOSITORY
 from wraft.web._tools.builder.archives import MODULES, Program, imports_of, pack, split_files
 from wraft.web._tools.builder.pyodide import Pyodide, open_pyodide
 
@@ -42,7 +41,7 @@ def test_pages_get_what_they_import_and_each_app_gets_its_own(
     drawn = {"drawn/__init__.py": "", "drawn/picture.svg": "", "drawn/old.py": "print 'old'"}
     one = Program([make_wheel(tmp_path, "drawn", drawn)], ["import missing", "import sched"])
     two = Program([], ["import sched, colorsys"])
-    with open_pyodide(REPOSITORY, pyodide.cache, print):
+    with open_pyodide(pyodide.cache, print):
         packed = pack(pyodide, shell, [one, two])
         assert pack(pyodide._replace(say=pytest.fail), shell, [one, two]) == packed
         assert pack(pyodide, shell, [two]).shared == packed.shared, "apps do not change these"

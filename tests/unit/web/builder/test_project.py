@@ -72,6 +72,17 @@ def test_npm_files_are_found_in_a_parent_folder(make_app: MakeApp, tmp_path: Pat
     assert read_app(make_app(TABLE + scripts, folder="apps/other")).scripts == (style,)
 
 
+def test_npm_files_are_not_taken_from_a_folder_that_users_share(
+    make_app: MakeApp, tmp_path: Path
+) -> None:
+    style = tmp_path / "node_modules" / "look" / "index.css"
+    style.parent.mkdir(parents=True)
+    style.touch()
+    tmp_path.chmod(0o1777)
+    with pytest.raises(BuildError, match="does not exist"):
+        read_app(make_app(TABLE.replace("src/tiny/tiny.css", "node_modules/look/index.css")))
+
+
 def test_a_fresh_copy_installs_its_npm_packages(make_app: MakeApp, tmp_path: Path) -> None:
     lock = json.loads((REPOSITORY / "package-lock.json").read_text())
     place = "node_modules/todomvc-app-css"

@@ -1,4 +1,4 @@
-"""Finding or installing the npm packages of the pages, and running Pyodide in Node.js."""
+"""Installing the npm packages of the pages, and running Pyodide in Node.js."""
 
 import json
 import os
@@ -6,13 +6,16 @@ from pathlib import Path
 
 import pytest
 
-from wraft.web._tools.builder import BuildError
-from wraft.web._tools.builder.pyodide import Pyodide, npm_package
+from wraft.web._tools.builder import BuildError, Say
+from wraft.web._tools.builder.pyodide import Pyodide, open_pyodide
 
 FAKE_NPM = """#!/bin/sh
 mkdir -p node_modules/pyodide
 cp package-lock.json node_modules/pyodide/
-echo "$@" > node_modules/pyodide/arguments
+cd node_modules/pyodide
+echo "$@" > arguments
+echo '{"version": "1.2.3"}' > package.json
+echo '{"info": {"python": "3.14.0", "abi_version": "2026_0"}}' > pyodide-lock.json
 """
 
 
@@ -27,18 +30,20 @@ def npm(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return program
 
 
-def test_without_one_npm_installs_the_pinned_version_once(npm: Path, tmp_path: Path) -> None:
+def install(cache: Path, say: Say = print) -> Path:
+    with open_pyodide(cache, say) as pyodide:
+        return pyodide.folder
+
+
+def test_npm_installs_the_locked_version_once(npm: Path, tmp_path: Path) -> None:
     said: list[str] = []
-    found = npm_package("pyodide", tmp_path, tmp_path, said.append)
+    found = install(tmp_path, said.append)
     assert (found / "arguments").read_text().startswith("ci --ignore-scripts")
     lock = json.loads((found / "package-lock.json").read_text())
     assert lock["packages"]["node_modules/pyodide"]["integrity"]
-    assert npm_package("mqtt", tmp_path, tmp_path, said.append).is_relative_to(
-        found.parent / "mqtt"
-    )
-    assert len(said) == 1
     npm.write_text("#!/bin/sh\nexit 1\n")
-    assert npm_package("pyodide", tmp_path, tmp_path, said.append) == found
+    assert install(tmp_path, said.append) == found
+    assert len(said) == 1
 
 
 def test_the_errors_of_npm_are_shown(
@@ -46,10 +51,10 @@ def test_the_errors_of_npm_are_shown(
 ) -> None:
     npm.write_text("#!/bin/sh\necho 'npm error network' >&2\nexit 1\n")
     with pytest.raises(BuildError, match=r"(?s)Is there a network\?.*npm error network"):
-        npm_package("pyodide", tmp_path, tmp_path, print)
+        install(tmp_path)
     monkeypatch.setenv("PATH", str(tmp_path))
     with pytest.raises(BuildError, match=r"npm was not found: install Node\.js 18"):
-        npm_package("pyodide", tmp_path, tmp_path, print)
+        install(tmp_path)
 
 
 def test_a_missing_node_js_is_reported(

@@ -64,7 +64,7 @@ def test_a_site_is_complete_and_a_second_build_changes_nothing(
     }
     licences = site["licences.txt"].decode()
     for part in (
-        "pyodide 314.0.7: MPL-2.0",
+        "pyodide 314.0.8: MPL-2.0",
         "mqtt 5",
         "preact 11",
         "msgspec",

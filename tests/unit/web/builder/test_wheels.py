@@ -135,7 +135,7 @@ def test_the_committed_locks_fit_their_apps(pyodide: Pyodide, tmp_path: Path) ->
     for path in (one for place in places for one in REPOSITORY.glob(f"{place}/pyproject.toml")):
         name = tomllib.loads(path.read_text())["project"]["name"]
         lock = Path(shutil.copy(path.with_name(LOCK), tmp_path))
-        with open_pyodide(REPOSITORY, pyodide.cache, print):
+        with open_pyodide(pyodide.cache, print):
             house = Wheelhouse(pyodide, {**sources(REPOSITORY), name: path.parent})
             house._lock(lock, [name, "wraft-web"])
         assert lock.read_text() == path.with_name(LOCK).read_text()

@@ -11,7 +11,7 @@ from typing import Any, Final
 
 import click
 
-from wraft.cli.unstable.options import CLIENT_TOKEN, hide_secrets
+from wraft.cli.unstable.options import CLIENT_TOKEN, hide_secrets, how_to_install
 
 
 class Lazy(click.Command):
@@ -34,9 +34,8 @@ class Lazy(click.Command):
             raise click.UsageError(f"`wraft {info_name}` does not run on Windows: use Linux or WSL")
         package = self.reference.partition(".")[0]
         if find_spec(f"wraft.{package}") is None:
-            suffix = "" if package in {"node", "coordination"} else f"[{package}]"
-            advice = f"install wraft{suffix}, see docs/how_to/install.md"
-            raise click.UsageError(f"`wraft {info_name}` needs wraft-{package}: {advice}")
+            advice = how_to_install("" if package in {"node", "coordination"} else package)
+            raise click.UsageError(f"`wraft {info_name}` is not installed. {advice}")
         if info_name in GROUPS["web"] and any(CLIENT_TOKEN.search(word) for word in args[0]):
             raise click.UsageError(f"`wraft {info_name}` does not accept a client token")
         command = self.load()

@@ -6,7 +6,7 @@ from pkgutil import resolve_name
 
 import click
 
-from wraft.cli.unstable.options import Command, option
+from wraft.cli.unstable.options import Command, how_to_install, option
 
 
 @click.command(cls=Command)
@@ -45,8 +45,8 @@ def release(
         try:
             resolve_name(f"wraft.{module}:release")(name, places, discard, mode)
         except ModuleNotFoundError as error:
-            wanted = "wraft[web]" if _is_app(name) else "wraft"
-            raise click.ClickException(f"{error.name} is missing: install {wanted}") from error
+            advice = how_to_install("web" if _is_app(name) else "")
+            raise click.ClickException(f"{error.name} is missing. {advice}") from error
 
 
 def _is_app(name: str) -> bool:

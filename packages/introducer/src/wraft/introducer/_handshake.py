@@ -214,7 +214,7 @@ def find_token_error(token: str | None, secret: str) -> str | None:
     try:
         jwt.decode(
             token,
-            secret,
+            jwt.Key.load(secret, "HS256"),
             algorithms=["HS256"],
             options={
                 "require": ["exp"],
@@ -240,13 +240,19 @@ def find_token_error(token: str | None, secret: str) -> str | None:
 def check_secret(secret: str) -> None:
     """Validate the token secret. "" disables tokens.
 
-    :raises ValueError: it is too short.
+    :raises ValueError: it is too short, or it looks like a public or private key.
     """
-    if 0 < len(secret.encode()) < MIN_SECRET_BYTES:
-        raise ValueError(
-            f"token_secret must have at least {MIN_SECRET_BYTES} bytes. Generate one with `openssl"
-            " rand -hex 32`"
-        )
+    if not secret:
+        return
+    import jwt  # noqa: PLC0415  loads slowly, and most introducers do not need it
+
+    advice = "Generate one with `openssl rand -hex 32`"
+    if len(secret.encode()) < MIN_SECRET_BYTES:
+        raise ValueError(f"token_secret must have at least {MIN_SECRET_BYTES} bytes. {advice}")
+    try:
+        jwt.Key.load(secret, "HS256")
+    except jwt.InvalidKeyError:
+        raise ValueError(f"token_secret must be a shared secret, not a key. {advice}") from None
 
 
 def token_of(path: str) -> str | None:

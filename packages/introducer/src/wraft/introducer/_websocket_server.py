@@ -59,7 +59,8 @@ async def _run_keeper(
         import wraft.keeper as package  # noqa: PLC0415  an extra
     except ImportError as error:
         raise KeeperError(
-            "--keep needs wraft-keeper. Install WRaft again from the same source, as wraft[keeper]."
+            "--keep needs the keeper. In WRaft's repository, run: "
+            'pip install "./packages/introducer[keeper]"'
         ) from error
     quotas = package.Limits(
         copy_bytes=keeping.copy_bytes,

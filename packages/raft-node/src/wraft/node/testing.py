@@ -54,7 +54,9 @@ try:
     from wraft.introducer import serve as serve_introducer
 except ModuleNotFoundError as error:
     raise ModuleNotFoundError(
-        "raft_cluster and LocalCluster need an extra: install wraft[testing]", name=error.name
+        f"raft_cluster and LocalCluster need {error.name}. In WRaft's repository, run: "
+        'pip install "./packages/wraft[testing]"',
+        name=error.name,
     ) from error
 
 __all__ = ["BlockingLocalCluster", "LocalCluster", "MakeCluster", "WaitTimedOut"]
@@ -81,9 +83,9 @@ class LocalCluster(Generic[S_co]):
     :param config: the members' settings. `size` overrides its `target_size`
     :param timeout: how long the waiting methods wait before they fail the test, in seconds
     :param transport: "tcp", or "webrtc", which starts an introducer and requires
-        `wraft-node[webrtc]`
+        the `webrtc` extra
     :param keepers: the number of keepers, which then vote instead of the members, so that any
-        member can write alone. `partition` does not affect them. Requires `wraft[keeper]`
+        member can write alone. `partition` does not affect them. Requires the `keeper` extra
     :param checked: check the State for nondeterminism (`wraft.core.StateChecks`). The
         first violation stops all members, and both pending calls and the end of the block raise
         `NondeterminismError`
@@ -520,7 +522,8 @@ class BlockingLocalCluster(Generic[S_co]):
 def _check_webrtc() -> None:
     if find_spec("aiortc") is None:
         raise InvalidConfig(
-            'transport="webrtc" needs aiortc: install wraft[webrtc], see docs/how_to/install.md'
+            'transport="webrtc" needs aiortc. In WRaft\'s repository, run: '
+            'pip install "./packages/wraft[webrtc]"'
         )
 
 

@@ -57,4 +57,5 @@ def test_without_the_extra_the_error_says_what_to_install(missing: str) -> None:
     result = subprocess.run(
         [sys.executable, "-c", code], capture_output=True, text=True, check=False
     )
-    assert f"needs {missing}: install wraft-transport-webrtc[native]" in result.stderr
+    assert f"WebRTC needs {missing}." in result.stderr
+    assert 'pip install "./packages/transport-webrtc[native]"' in result.stderr

@@ -79,3 +79,9 @@ class Command(click.Command):
         unknown = {word.partition("=")[0] for word in words if word.startswith("-")} - set(metavars)
         ctx.ignore_unknown_options = all(map(_NEGATIVE_NUMBER.fullmatch, unknown))
         return super().parse_args(ctx, expanded + args[len(words) :])
+
+
+def how_to_install(extra: str = "") -> str:
+    """Return advice that names WRaft by its path, because someone else may own the name on PyPI."""
+    suffix = f"[{extra}]" if extra else ""
+    return f'In WRaft\'s repository, run: pip install "./packages/wraft{suffix}"'

@@ -15,6 +15,7 @@ from operator import attrgetter
 from secrets import randbelow
 from types import CodeType, SimpleNamespace
 from typing import (
+    TYPE_CHECKING,
     Any,
     ClassVar,
     Concatenate,
@@ -117,6 +118,19 @@ class BoundCommand(Protocol[P, R_co]):
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Awaitable[R_co]: ...
 
 
+class UnboundQuery(Generic[P, F_co, R_co]):
+    """For type checkers: a query with its class.
+
+    With ``type[S]`` in ``__get__``, mypy would widen ``S`` until the query fits any other State.
+    """
+
+    if TYPE_CHECKING:
+
+        def __call__(
+            self: UnboundQuery[P, type[S], R], *args: P.args, **kwargs: P.kwargs
+        ) -> Query[S, R]: ...
+
+
 class _NotAContext:
     """For type checkers: a type that only ``Any`` and ``object`` accept."""
 
@@ -128,6 +142,12 @@ class _TakesAnything(Protocol[P, R_co]):
     def __call__(self, state: Any, first: _NotAContext, /, *args: Any, **kwargs: Any) -> Any: ...
     @overload
     def __call__(self, state: Any, /, *args: P.args, **kwargs: P.kwargs) -> R_co: ...
+
+
+class _Typed(Protocol[P, R_co]):
+    """For type checkers: a command, with the parameters that its caller passes."""
+
+    def _typed(self, /) -> Callable[P, R_co]: ...
 
 
 class Method:
@@ -339,39 +359,24 @@ class CommandMethod(Method, Generic[F_co]):
         self.is_direct = is_positional and optimistic and not timer_only
         """Whether ``apply`` only passes the context, if any, and a call's fields, by position."""
 
-    # Overloading `command` instead would stop mypy from checking a method that mentions `Any`.
+    if TYPE_CHECKING:
+        # These select the parameters without the context. If `command` or `__get__` selected them
+        # with overloads of its own, mypy would not check a method that mentions `Any`.
+        @overload
+        def _typed(self: CommandMethod[_TakesAnything[P, R]], /) -> Callable[P, R]: ...
+        @overload
+        def _typed(
+            self: CommandMethod[Callable[Concatenate[Any, Context, P], R]], /
+        ) -> Callable[P, R]: ...
+        @overload
+        def _typed(self: CommandMethod[Callable[Concatenate[Any, P], R]], /) -> Callable[P, R]: ...
+        def _typed(self, /) -> Any: ...
+
+    @overload
+    def __get__(self: _Typed[P, R], state: None, owner: type[S], /) -> Callable[P, Call[S, R]]: ...
     @overload
     def __get__(
-        self: CommandMethod[_TakesAnything[P, R]], state: None, owner: type[S], /
-    ) -> Callable[P, Call[S, R]]: ...
-    @overload
-    def __get__(
-        self: CommandMethod[Callable[Concatenate[Any, Context, P], R]],
-        state: None,
-        owner: type[S],
-        /,
-    ) -> Callable[P, Call[S, R]]: ...
-    @overload
-    def __get__(
-        self: CommandMethod[Callable[Concatenate[Any, P], R]], state: None, owner: type[S], /
-    ) -> Callable[P, Call[S, R]]: ...
-    @overload
-    def __get__(
-        self: CommandMethod[_TakesAnything[P, R]], state: object, owner: object = None, /
-    ) -> BoundCommand[P, R]: ...
-    @overload
-    def __get__(
-        self: CommandMethod[Callable[Concatenate[Any, Context, P], R]],
-        state: object,
-        owner: object = None,
-        /,
-    ) -> BoundCommand[P, R]: ...
-    @overload
-    def __get__(
-        self: CommandMethod[Callable[Concatenate[Any, P], R]],
-        state: object,
-        owner: object = None,
-        /,
+        self: _Typed[P, R], state: object, owner: object = None, /
     ) -> BoundCommand[P, R]: ...
     def __get__(self, state: object, owner: object = None, /) -> Any:
         return self if state is None else partial(self._call_method, state)
@@ -422,10 +427,10 @@ class QueryMethod(Method, Generic[P, R]):
     _base = Query
 
     @overload
-    def __get__(self, state: None, owner: type[S], /) -> Callable[P, Query[S, R]]: ...
+    def __get__(self, state: None, owner: S, /) -> UnboundQuery[P, S, R]: ...
     @overload
     def __get__(self, state: object, owner: type | None = None, /) -> Callable[P, R]: ...
-    def __get__(self, state: object, owner: type | None = None, /) -> Any:
+    def __get__(self, state: object, owner: object = None, /) -> Any:
         return self if state is None else partial(self.function, state)
 
 

@@ -112,7 +112,7 @@ def _examine_introducer(network: Network) -> Iterator[Finding]:
             check_connectivity,
         )
     except ModuleNotFoundError as error:
-        advice = "Install wraft with the `webrtc` extra: see docs/how_to/install.md."
+        advice = 'In WRaft\'s repository, run: pip install "./packages/raft-node[webrtc]"'
         yield Finding("introducer", f"WebRTC needs {error.name}, which is not installed.", advice)
         return
     except ImportError as error:  # An incompatible aiortc. The message names the remedy.

@@ -118,7 +118,7 @@ def _addresses(text: str) -> tuple[str, ...]:
     "--keeper URL",
     "a keeper's address, such as wss://example.org/keeper/v1. Repeat it for each of the "
     "cluster's keepers. Keepers also relay between members that have no other connection, and "
-    "use --introducer-token-file. Requires wraft-node[keeper]",
+    "use --introducer-token-file. Requires the keeper extra",
     multiple=True,
 )
 @option(

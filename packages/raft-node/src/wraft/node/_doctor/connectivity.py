@@ -59,6 +59,8 @@ def check_connectivity(url: str) -> Iterator[Finding]:
             yield Finding("room", "The introducer answers.")
     except StepFailed as failed:
         yield failed.finding
+    except ModuleNotFoundError as error:  # The message names the remedy.
+        yield Finding("broker", "MQTT cannot be loaded.", str(error))
 
 
 def _reach_server(url: str) -> Iterator[Finding]:

@@ -92,7 +92,7 @@ class Member(Generic[S_co]):
         cannot reach
     :param keeper: the address of a keeper, such as "wss://example.org/keeper/v1", or several.
         Keepers vote if the key is `Kind.KEPT`, and relay between members that have no other
-        connection. Requires `wraft-node[keeper]`
+        connection. Requires the `keeper` extra
     :param transport: an unstarted transport to use instead of all the network options above
     :param data_directory: where the member stores its data. It is locked while the member runs,
         and `wraft status --data` reaches the member there.

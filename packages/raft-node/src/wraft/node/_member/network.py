@@ -110,26 +110,23 @@ class Network(msgspec.Struct, frozen=True):
     def _webrtc(self, key: str, on_event: Callable[[Event], None] | None) -> NativeTransport:
         try:
             from wraft.transport.webrtc.native import NativeTransport  # noqa: PLC0415  see above
-        except ModuleNotFoundError as error:
-            raise InvalidConfig(
-                f"an introducer needs WebRTC, and {error.name} is not installed: install "
-                "wraft-transport-webrtc[native]"
-            ) from error
-        except ImportError as error:  # An incompatible aiortc. The message names the remedy.
+
+            return NativeTransport(
+                self.introducers,
+                key,
+                access_token=self._access_token if self.introducer_token_file else None,
+                on_event=on_event,
+            )
+        except ImportError as error:  # The message names the remedy.
             raise InvalidConfig(str(error)) from error
-        return NativeTransport(
-            self.introducers,
-            key,
-            access_token=self._access_token if self.introducer_token_file else None,
-            on_event=on_event,
-        )
 
     def _keepers(self, key: str, on_event: Callable[[Event], None] | None) -> KeeperTransport:
         try:
             from wraft.transport.keeper.native import NativeKeeperTransport  # noqa: PLC0415  see above
         except ModuleNotFoundError as error:
             raise InvalidConfig(
-                f"a keeper needs {error.name}, which is not installed: install wraft-node[keeper]"
+                f"a keeper needs {error.name}. In WRaft's repository, run: "
+                'pip install "./packages/raft-node[keeper]"'
             ) from error
         return NativeKeeperTransport(key, self.keeper, on_event=on_event, token=self._access_token)
 

@@ -9,6 +9,7 @@ import asyncio
 import os
 import socket
 import struct
+import tempfile
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from math import inf
@@ -194,22 +195,31 @@ def describe_user(number: int) -> str:
 
 _MAX_BYTES: Final = 100
 """Linux allows 108 bytes and other systems 104, with a zero byte at the end."""
+_DESCRIPTORS: Final = Path("/proc/self/fd")
 
 
 @contextmanager
 def socket_address(directory: Path) -> Iterator[str]:
     """Return the address to bind or connect to. It is valid inside the block.
 
-    A path that is too long is replaced by one through a file descriptor of the directory.
+    A path that is too long is replaced by a shorter one to the same directory. On Linux, that
+    leads through a file descriptor, because a server may have nowhere else to write. Other systems
+    get a temporary symbolic link.
 
-    :raises OSError: the directory cannot be opened
+    :raises OSError: the directory cannot be opened, or the link cannot be created
     """
     path = str(directory / SOCKET)
     if len(os.fsencode(path)) <= _MAX_BYTES:
         yield path
-        return
-    descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
-    try:
-        yield f"/proc/self/fd/{descriptor}/{SOCKET}"
-    finally:
-        os.close(descriptor)
+    elif _DESCRIPTORS.is_dir():
+        descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
+        try:
+            yield f"{_DESCRIPTORS}/{descriptor}/{SOCKET}"
+        finally:
+            os.close(descriptor)
+    else:
+        # $TMPDIR can itself be too long.
+        with tempfile.TemporaryDirectory(prefix="wraft-", dir="/tmp") as folder:
+            link = Path(folder, "data")
+            link.symlink_to(directory.absolute())
+            yield str(link / SOCKET)

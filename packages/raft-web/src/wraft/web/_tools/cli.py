@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, Final
 import click
 
 from wraft.cli import Lazy
-from wraft.cli.unstable.options import PORT, Command, hide_secrets, option
+from wraft.cli.unstable.options import PORT, Command, hide_secrets, how_to_install, option
 from wraft.web._tools.builder import BuildError
 
 if TYPE_CHECKING:
@@ -31,10 +31,7 @@ class _Group(click.Group):
         except BuildError as error:
             message = str(error)
         except ModuleNotFoundError as error:
-            message = (
-                f"the package {error.name} is missing. "
-                "Install WRaft again from the same source, as wraft[web]."
-            )
+            message = f"the package {error.name} is missing. {how_to_install('web')}"
         print(f"wraft web: {hide_secrets(message)}", file=sys.stderr)
         return 1
 

@@ -1,4 +1,4 @@
-"""The transport to keepers in a process. Needs the extra `wraft-transport-keeper[native]`."""
+"""The transport to keepers in a process. Needs the `native` extra."""
 
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager

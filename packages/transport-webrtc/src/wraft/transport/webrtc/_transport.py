@@ -62,6 +62,8 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC):
         for address in self._introducers:
             if not is_introducer_address(address):
                 raise ValueError(f"introducers has {safe_repr(address)}, not {ADDRESS_DESCRIPTION}")
+        if any(map(is_broker_address, self._introducers)):
+            self._require_mqtt()
         for server in ice_servers:
             _check_ice_server(server)
         if settings is not None and not isinstance(settings, ConnectionSettings):
@@ -193,6 +195,9 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC):
     @abstractmethod
     def _open_broker_socket(self, address: str, owner: SocketOwner) -> Socket:
         """Open a connection to an MQTT broker, which speaks to `owner` like an introducer."""
+
+    def _require_mqtt(self) -> None:
+        """Raise `ModuleNotFoundError` if the MQTT client is not installed."""
 
     def _open_socket(self, address: str, owner: SocketOwner) -> Socket:
         if is_broker_address(address):

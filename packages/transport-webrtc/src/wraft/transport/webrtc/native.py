@@ -1,13 +1,14 @@
 """`NativeTransport`: the transport of a member in a process without a browser.
 
-It needs the extra: `wraft-transport-webrtc[native]`. Importing it raises `ImportError` if the
-installed aiortc or aioice is incompatible.
+It needs this package's `native` extra, and for an MQTT broker also its `mqtt` extra. Importing it
+raises `ImportError` if the installed aiortc or aioice is incompatible.
 """
 
 import asyncio
 import logging
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from importlib.util import find_spec
 
 from wraft.transport.common.unstable import IceServer
 from wraft.transport.webrtc._mesh.peers import Peering
@@ -27,7 +28,8 @@ try:
 except ModuleNotFoundError as error:
     missing = str(error.name).partition(".")[0]
     raise ModuleNotFoundError(
-        f"NativeTransport needs {missing}: install wraft-transport-webrtc[native] or wraft[webrtc]",
+        f"WebRTC needs {missing}. In WRaft's repository, run: "
+        'pip install "./packages/transport-webrtc[native]"',
         name=missing,
     ) from error
 
@@ -37,7 +39,18 @@ class NativeTransport(MeshTransport):
 
     It connects to browser windows and to other processes, using at most one STUN server and one
     TURN server.
+
+    :raises ModuleNotFoundError: an address is that of an MQTT broker, and the `mqtt` extra is not
+        installed
     """
+
+    def _require_mqtt(self) -> None:
+        if find_spec("aiomqtt") is None:
+            raise ModuleNotFoundError(
+                "An MQTT broker needs aiomqtt. In WRaft's repository, run: "
+                'pip install "./packages/transport-webrtc[mqtt]"',
+                name="aiomqtt",
+            )
 
     def _connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> NativeConnection:
         return NativeConnection(peering, ice_servers, on_closing=self._track)

@@ -1,6 +1,6 @@
 """Builds a static site of apps, and serves it. Runs on the developer's machine only.
 
-Needs the extra `wraft-web[build]`. Imports `_shell.page.settings`.
+Needs the `build` extra. Imports `_shell.page.settings`.
 """
 
 import os

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 import shutil
+import stat
 import subprocess
 import sys
 import tempfile
@@ -153,18 +154,32 @@ def find_app(given: str, root: Path) -> Path:
 def find_root(*starts: Path) -> Path:
     """Return the nearest folder with a package.json above one of `starts`, or else the first."""
     for start in map(Path.resolve, starts):
-        for folder in (start, *start.parents):
+        for folder in _upwards(start):
             if (folder / "package.json").is_file():
                 return folder
     return starts[0].resolve()
 
 
+def _upwards(start: Path) -> Iterator[Path]:
+    """Yield a folder and its parents, stopping before one that users share, such as /tmp."""
+    yield start
+    for parent in start.parents:
+        if parent.stat().st_mode & stat.S_ISVTX:
+            return
+        yield parent
+
+
+def _is_checkout(root: Path) -> bool:
+    """Whether this code runs from `root`. A folder that only looks like ours is not trusted."""
+    return Path(__file__).resolve().is_relative_to(root.resolve() / "packages")
+
+
 def default_cache(root: Path) -> Path:
     """Return the build cache's folder.
 
-    It is inside `root` if that is a source checkout. Otherwise the user's projects share one cache.
+    It is inside `root` if WRaft runs from there. Otherwise the user's projects share one cache.
     """
-    if (root / "package.json").is_file() and (root / "packages").is_dir():
+    if _is_checkout(root):
         return root / "build" / "wraft-web"
     if sys.platform == "win32":
         caches = os.environ.get("LOCALAPPDATA")
@@ -174,7 +189,9 @@ def default_cache(root: Path) -> Path:
 
 
 def sources(root: Path) -> dict[str, Path]:
-    """Return the projects in `root`/packages and `root`/apps by name. Their wheels are built."""
+    """Return WRaft's packages and apps by name, if it runs from `root`. Their wheels are built."""
+    if not _is_checkout(root):
+        return {}
     found = {}
     for pattern in ("packages/*/pyproject.toml", "apps/*/pyproject.toml"):
         for path in sorted(root.glob(pattern)):
@@ -291,7 +308,7 @@ def _find_file(folder: Path, kind: str, name: str) -> Path:
     # An existing folder is left alone, because `npm ci` would delete what the user put there.
     if (root / "package-lock.json").is_file() and not (root / "node_modules").exists():
         npm_install(root)
-    for parent in (folder, *folder.parents):
+    for parent in _upwards(folder):
         if (parent / name).is_file():
             return parent / name
     package = "/".join(name.split("/")[1 : 3 if name.split("/")[1].startswith("@") else 2])

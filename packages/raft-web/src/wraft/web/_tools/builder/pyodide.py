@@ -19,13 +19,6 @@ from wraft.web._tools.builder import BuildError, Say
 _NPM_PROJECT: Final = Path(__file__).with_name("npm")
 """Pins the versions, with hashes."""
 
-_MUST_HAVE: Final = {
-    "pyodide": "pyodide.mjs",
-    "mqtt": "dist/mqtt.esm.js",
-    "preact": "dist/preact.mjs",
-}
-"""A file in each package, used to tell it from an unrelated package of the same name."""
-
 
 class Pyodide(NamedTuple):
     """The npm package `pyodide` and its build cache, as returned by `open_pyodide`."""
@@ -36,6 +29,10 @@ class Pyodide(NamedTuple):
     abi: str  # "2026_0"
     cache: Path
     say: Say
+
+    def npm_package(self, name: str) -> Path:
+        """Return the folder of another package that was installed with Pyodide."""
+        return self.folder.with_name(name)
 
     def run(self, name: str, given: Any) -> None:
         """Run a script in this folder; it reads `given` as JSON from its standard input.
@@ -63,7 +60,7 @@ class Pyodide(NamedTuple):
 
 
 @contextmanager
-def open_pyodide(root: Path, cache: Path, say: Say) -> Iterator[Pyodide]:
+def open_pyodide(cache: Path, say: Say) -> Iterator[Pyodide]:
     """Get Pyodide, and lock the cache: each build removes files that another one may still need.
 
     :raises BuildError: npm is missing, or cannot install it
@@ -76,32 +73,25 @@ def open_pyodide(root: Path, cache: Path, say: Say) -> Iterator[Pyodide]:
         say(f"waiting for another build that uses {cache}")
         held = lock.acquire()
     with held:
-        folder = npm_package("pyodide", root, cache, say)
+        folder = _install_locked(cache, say) / "pyodide"
         try:
             info = json.loads((folder / "pyodide-lock.json").read_bytes())["info"]
             version = json.loads((folder / "package.json").read_bytes())["version"]
             pyodide = Pyodide(folder, version, info["python"], info["abi_version"], cache, say)
         except (OSError, ValueError, KeyError) as error:
             raise BuildError(
-                f"{folder} does not look like npm's package pyodide ({error!r}): run `npm ci` again"
+                f"The copy of Pyodide in the cache is damaged ({error!r}): delete {cache}"
             ) from None
         yield pyodide
 
 
-def npm_package(name: str, root: Path, cache: Path, say: Say) -> Path:
-    """Return the folder of a package from the nearest `node_modules`, or else from the cache.
+def _install_locked(cache: Path, say: Say) -> Path:
+    """Install the locked npm packages into the cache if necessary, and return their parent folder.
 
-    Installs it into the cache if that does not have it. Call it under `open_pyodide`.
-
-    :raises BuildError: npm is missing, or cannot install it
+    A project's own `node_modules` is never used. The build runs these packages and ships them, and
+    only npm can check them against the lock, whose hashes are those of the archives.
     """
     lock = (_NPM_PROJECT / "package-lock.json").read_bytes()
-    pinned = json.loads(lock)["packages"][f"node_modules/{name}"]["version"]
-    for folder in (root, *root.parents):
-        found = folder / "node_modules" / name
-        # A view in JavaScript may use another version of Preact than the shell.
-        if (found / _MUST_HAVE[name]).is_file() and (name != "preact" or _version(found) == pinned):
-            return found
     place = cache / f"npm-{hashlib.sha256(lock).hexdigest()[:16]}"
     if not place.is_dir():
         say("downloading Pyodide, the Python for browsers, and other packages with npm")
@@ -109,11 +99,7 @@ def npm_package(name: str, root: Path, cache: Path, say: Say) -> Path:
             project = shutil.copytree(_NPM_PROJECT, Path(scratch) / "npm")
             npm_install(project)
             project.rename(place)
-    return place / "node_modules" / name
-
-
-def _version(package: Path) -> object:
-    return json.loads((package / "package.json").read_bytes())["version"]
+    return place / "node_modules"
 
 
 def npm_install(folder: Path) -> None:
@@ -124,9 +110,13 @@ def npm_install(folder: Path) -> None:
     npm = shutil.which("npm")
     if npm is None:
         raise BuildError("npm was not found: install Node.js 18 or newer, which includes it")
-    options = ("--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error")
+    options = ("--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline")
     done = subprocess.run(  # noqa: S603  (npm, with the options above)
-        [npm, "ci", *options], cwd=folder, capture_output=True, text=True, check=False
+        [npm, "ci", *options, "--loglevel=error"],
+        cwd=folder,
+        capture_output=True,
+        text=True,
+        check=False,
     )
     if done.returncode != 0:
         raise BuildError(

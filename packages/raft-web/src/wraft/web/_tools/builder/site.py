@@ -53,7 +53,7 @@ from wraft.web._tools.builder.project import (
     read_app,
     sources,
 )
-from wraft.web._tools.builder.pyodide import Pyodide, npm_package, open_pyodide
+from wraft.web._tools.builder.pyodide import Pyodide, open_pyodide
 from wraft.web._tools.builder.views import build_view, view_files
 from wraft.web._tools.builder.wheels import LOCK, Wheelhouse
 
@@ -131,7 +131,7 @@ def build(options: Options, say: Say) -> int:
         concurrently(lambda app: release_app(app, say, "check"), apps)
     views = {app.name: _make_view(app, options, say) for app in apps}
     cache = default_cache(root).resolve()
-    with open_pyodide(root, cache, say) as pyodide:
+    with open_pyodide(cache, say) as pyodide:
         out = SiteFolder(options.out.resolve())
         projects = {**sources(root), **{app.distribution: app.folder for app in apps}}
         house = Wheelhouse(pyodide, projects, _given_wheels(options.wheels))
@@ -152,12 +152,12 @@ def build(options: Options, say: Say) -> int:
             has_snapshot=options.is_local,
             has_brotli=not (options.is_local or options.no_brotli),
         )
-        client = npm_package("mqtt", root, cache, say) / "dist/mqtt.esm.js"
+        client = pyodide.npm_package("mqtt") / "dist/mqtt.esm.js"
         script = client.read_bytes()
         mqtt = f"packages/{digest(script)}/mqtt.mjs"
         if _uses_broker(options):
             out.write(mqtt, script)
-        preact = npm_package("preact", root, cache, say)
+        preact = pyodide.npm_package("preact")
         static = _write_static(out, preact, PARTS + DEMO_PARTS if options.is_demo else PARTS)
         kept = _write_pages(
             out, apps, configs, views, mqtt=mqtt, static=static, is_demo=options.is_demo
@@ -417,13 +417,13 @@ def bundle(packages: Sequence[str], out: Path, say: Say) -> None:
     out = out.resolve()
     out.parent.mkdir(parents=True, exist_ok=True)
     cache = default_cache(root)
-    with open_pyodide(root, cache, say) as pyodide:
+    with open_pyodide(cache, say) as pyodide:
         lock = out.with_name(f"{out.name}.lock")
         wheels = Wheelhouse(pyodide, sources(root)).collect({lock: packages})
         static = {}
         if any(wheel.name.startswith("wraft_web-") for wheel in wheels):
             static = {name: static_part(name) for name in _GUEST_FILES}
-            preact = npm_package("preact", root, cache, say)
+            preact = pyodide.npm_package("preact")
             static["preact.mjs"] = (preact / "dist/preact.mjs").read_bytes()
             static["preact.LICENSE"] = (preact / "LICENSE").read_bytes()
         more = {f"wraft/web/_static/{name}": content for name, content in static.items()}

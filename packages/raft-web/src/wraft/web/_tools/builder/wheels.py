@@ -181,8 +181,8 @@ class Wheelhouse:
         for name, entry in entries.items():
             if _OURS.fullmatch(name) or not entry.startswith(f"{name}=="):
                 raise BuildError(
-                    f"The page needs {name}, which must not come from an index: install it here, "
-                    "or pass its wheel with --wheels"
+                    f"The page needs {name}, which must not come from an index: install it here "
+                    "from its folder, or pass its wheel with --wheels"
                 )
         cache = self._pyodide.cache / f"downloads-{self._pyodide.version}"
         places = {

@@ -1,4 +1,4 @@
-"""Encryption and WebSockets in a process. Needs the extra `wraft-transport-common[native]`."""
+"""Encryption and WebSockets in a process. Needs the `native` extra."""
 
 import logging
 import time

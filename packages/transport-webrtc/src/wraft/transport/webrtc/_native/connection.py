@@ -272,11 +272,7 @@ def read_candidate(candidate: Candidate) -> RTCIceCandidate | None:
     line = candidate.candidate.removeprefix("a=")
     if _is_mdns(line):
         return None
-    try:
-        read = candidate_from_sdp(line.removeprefix("candidate:"))
-    except AssertionError as error:
-        # No upstream issue is known. Remove when aiortc raises `ValueError` instead.
-        raise ValueError("the candidate is too short") from error
+    read = candidate_from_sdp(line.removeprefix("candidate:"))
     read.sdpMid = candidate.sdp_mid
     # The SDP has one section only, and not every peer sends its index.
     read.sdpMLineIndex = 0 if candidate.sdp_m_line_index is None else candidate.sdp_m_line_index

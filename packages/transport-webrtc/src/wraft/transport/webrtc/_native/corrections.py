@@ -6,7 +6,6 @@ the process are not affected. List each internal name that a correction needs in
 
 import asyncio
 import socket
-import struct
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import partial
@@ -15,19 +14,13 @@ from typing import Any, Self
 from aioice import stun
 from aiortc import RTCDataChannel, RTCPeerConnection
 from aiortc.rtcdtlstransport import SSL
-from aiortc.rtcsctptransport import (
-    SCTP_RTO_MAX,
-    SCTP_TSN_MODULO,
-    Chunk,
-    RTCSctpTransport,
-    SackChunk,
-)
+from aiortc.rtcsctptransport import SCTP_RTO_MAX, Chunk, RTCSctpTransport, SackChunk
 
 # ---------------------------------------------------------------------------------- SCTP (RFC 9260)
 
 
 MAX_IN_FLIGHT = 128 * 2**10
-"""The largest congestion window, in bytes. Before 1.18.1, aiortc ignores the peer's window."""
+"""The largest congestion window, in bytes."""
 
 _RTO_MIN = 0.2
 """The shortest retransmission timeout, in seconds. aiortc uses the one second of RFC 9260, section
@@ -38,7 +31,7 @@ _BLOCKED_AFTER = 0.05
 
 
 class CorrectedAssociation(RTCSctpTransport):
-    """aiortc's SCTP association, with a bounded window, shorter delays and two bug fixes."""
+    """aiortc's SCTP association, with a bounded window, shorter delays and a bug fix."""
 
     _window_full_at: float | None = None
     """When a message first had to wait, in this iteration of the event loop."""
@@ -76,8 +69,10 @@ class CorrectedAssociation(RTCSctpTransport):
             self._cwnd = window
 
     async def _receive_sack_chunk(self, chunk: SackChunk) -> None:
-        # No upstream issue is known. Remove when we require aiortc 1.18.1, which respects the
-        # peer's window.
+        # An aiortc peer offers a window of 1 MiB. With that much in flight, a heartbeat waits two
+        # to four times as long behind a snapshot, and the snapshot arrives no sooner.
+        #
+        # No upstream issue is known. Remove when aiortc lets a caller limit the window.
         await super()._receive_sack_chunk(chunk)
         self._cwnd = min(self._cwnd, MAX_IN_FLIGHT)
 
@@ -88,17 +83,17 @@ class CorrectedAssociation(RTCSctpTransport):
             self._rto = max(_RTO_MIN, min(self._srtt + 4 * self._rttvar, SCTP_RTO_MAX))
 
     def _t3_expired(self) -> None:
-        # Since 1.18.1, aiortc doubles the timeout each time. Under heavy packet loss, the pauses
-        # grow until the peer closes the connection as silent. The congestion window still shrinks.
+        # aiortc doubles the timeout each time. Under heavy packet loss, the pauses grow
+        # until the peer closes the connection as silent. The congestion window still shrinks.
         #
         # No upstream issue is known. Remove when aiortc lets a caller disable the backoff.
         timeout = self._rto
         super()._t3_expired()
         self._rto = timeout
 
-    async def _send_chunk(self, chunk: Chunk, **options: Any) -> None:  # They vary by version.
+    async def _send_chunk(self, chunk: Chunk, verification_tag: int | None = None) -> None:
         try:
-            await super()._send_chunk(chunk, **options)
+            await super()._send_chunk(chunk, verification_tag)
         except (ConnectionError, SSL.Error):
             # Treat the packet as lost. aiortc would let the error escape from a task, and the end
             # of the connection is reported elsewhere. DTLS raises its own error between its
@@ -106,19 +101,6 @@ class CorrectedAssociation(RTCSctpTransport):
             #
             # See aiortc/aiortc#1040. Remove when aiortc handles both errors in its own tasks.
             return
-
-    def _mark_received(self, tsn: int) -> bool:
-        is_duplicate: bool = super()._mark_received(tsn)
-        # Before 1.18.1, aiortc sorts the chunks that came out of order by TSN. But a TSN starts
-        # again at 0 after the highest one (RFC 1982), and then aiortc never acknowledges them.
-        #
-        # No upstream issue is known. Remove when we require aiortc 1.18.1.
-        last, misordered = self._last_received_tsn, getattr(self, "_sack_misordered", None)
-        assert last is not None, "the handshake has set it"
-        while misordered and (tsn := (last + 1) % SCTP_TSN_MODULO) in misordered:
-            misordered.remove(tsn)
-            last = self._last_received_tsn = tsn
-        return is_duplicate
 
 
 # ----------------------------------------------------------------------------------- ICE (RFC 8445)
@@ -255,7 +237,7 @@ class DatagramFilter:
                 stun.parse_message(data)
                 receive(data, address)
                 self._admit(source)
-        except (ValueError, struct.error):  # aioice does not expect the second from its parser.
+        except ValueError:
             return
 
     def _admit(self, source: object) -> bool:
