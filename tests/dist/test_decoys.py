@@ -54,7 +54,11 @@ def would_install(line: str, folder: Path, index: Index, installer: Installer) -
     return {name: url for name, url in places.items() if name in NAMES}
 
 
-COMMANDS = [line for line in install_commands() if re.search("wraft|packages", line)]
+COMMANDS = [
+    line
+    for line in install_commands()
+    if re.search("wraft|packages", line) and "--no-index" not in line
+]
 
 
 @pytest.mark.nightly

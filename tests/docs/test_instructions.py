@@ -26,7 +26,7 @@ def test_pip_is_told_where_our_packages_are(line: str) -> None:
     """tests/dist runs these commands with an index of decoys."""
     for folder in re.findall(r"\./(?:packages|apps)/[\w-]+", line):
         assert ROOT / folder in OURS.values()
-        line = line.replace(folder, "")
+        line = re.sub(rf"{folder}(\[[a-z,]+\])?", "", line)
     if re.search(r"raft|\./|\.whl|coordination|introducer", line):
         assert f" -c {CONSTRAINTS} " in line
 

@@ -14,7 +14,7 @@ from wraft.transport.common._events import PeerState, PeerStats
 
 
 class _Transport(Protocol):
-    """wraft.core's `Transport`, repeated so that the introducer need not install wraft-core."""
+    """wraft.core's `Transport`, repeated so that the introducer does not depend on the core."""
 
     max_payload: int
 
