@@ -9,7 +9,7 @@ import shutil
 import subprocess
 import sys
 import tomllib
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Final
 
@@ -23,9 +23,9 @@ APPS: Final = sorted(path.parent for path in ROOT.glob("apps/*/pyproject.toml"))
 THREE_WINDOWS: Final = "tests/browser/cluster/test_three_windows.py"
 
 
-def third_party() -> Iterator[str]:
-    """Yield what our packages and their extras require from other projects."""
-    for package in PACKAGES:
+def third_party(packages: Iterable[Path]) -> Iterator[str]:
+    """Yield what these packages and their extras require from other projects."""
+    for package in packages:
         project = tomllib.loads((package / "pyproject.toml").read_text("utf-8"))["project"]
         for group in (project["dependencies"], *project.get("optional-dependencies", {}).values()):
             yield from (line for line in group if not Requirement(line).name.startswith("wraft"))
@@ -49,19 +49,24 @@ def passes(resolution: str) -> bool:
         command = [str(environment / "bin/pytest"), "-q", *arguments]
         return subprocess.run(command, cwd=cwd, check=False).returncode == 0
 
-    print(f"== {resolution}: installing what a user gets", flush=True)
-    # Listing the dependencies makes them direct ones. Their own dependencies stay at the highest.
-    uv(*install, "--refresh", f"--resolution={resolution}", "--only-binary=:all:", *third_party())
-    versions = uv("pip", "freeze", "--quiet", "--python", environment).split()
-    print(" ".join(versions))
-    uv(*install, "--no-deps", *(f"--editable={project}" for project in (*PACKAGES, *APPS)))
+    def install_dependencies(packages: Iterable[Path]) -> list[str]:
+        # Listing them makes them direct ones. Their own dependencies stay at the highest.
+        options = ("--upgrade", f"--resolution={resolution}", "--only-binary=:all:")
+        uv(*install, *options, *third_party(packages))
+        versions = uv("pip", "freeze", "--quiet", "--exclude-editable", "--python", environment)
+        print(*versions.split(), flush=True)
+        return versions.split()
 
     print(f"== {resolution}: running the aiortc example as a project of its own", flush=True)
+    # wraft-web needs newer versions than a headless cluster does.
+    install_dependencies(package for package in PACKAGES if package.name != "raft-web")
+    uv(*install, "--no-deps", *(f"--editable={project}" for project in (*PACKAGES, *APPS)))
     example = shutil.copytree(ROOT / "examples/aiortc_cluster", folder / "example")
     (example / "pytest.ini").touch()  # Otherwise pytest would use our settings.
     is_example_ok = pytest(cwd=example)
 
     print(f"== {resolution}: running the quick tier", flush=True)
+    versions = install_dependencies(PACKAGES)
     # The example has covered the lowest pytest. Our own tests need a recent one.
     pins = folder / "versions.txt"
     pins.write_text("\n".join(pin for pin in versions if not pin.startswith("pytest==")))
