@@ -1,24 +1,14 @@
-"""A counter that browser windows replicate, without wraft-web."""
+"""A member in a browser window, without wraft-web."""
 
 import asyncio
 
 from js import document, location, window
-from msgspec import Struct
+from shared import Counter
 
-from wraft.core import Context, Node, command
+from wraft.core import Node
 from wraft.storage.localstorage import LocalStorage
 from wraft.transport.common import Durability, cluster_name, new_key
 from wraft.transport.webrtc.browser import BrowserTransport
-
-
-class Counter(Struct):
-    """The replicated state."""
-
-    value: int = 0
-
-    @command
-    def add(self, context: Context, amount: int) -> None:
-        self.value += amount
 
 
 async def main() -> None:
@@ -27,7 +17,7 @@ async def main() -> None:
     key = location.hash = new_key(Durability.BROWSER) if is_new else location.hash[1:]
     storage = await LocalStorage.open("counter", cluster_name(key))
     node_id = storage.node_id
-    transport = BrowserTransport("ws://localhost:8000/v1", key)
+    transport = BrowserTransport("ws://localhost:8765/v1", key)
     window.onpagehide = lambda _: transport.leave()
     node = Node(Counter(), node_id=node_id, storage=storage, transport=transport, bootstrap=is_new)
     button, output, line = document.querySelectorAll("button, output, p")
@@ -37,9 +27,8 @@ async def main() -> None:
         output.value, button.disabled = node.state.value, status.leader is None
         line.textContent = status.error or f"{status.role}, voters: {len(status.voters)}"
 
-    async with node:
-        node.observe_state(draw)
-        node.observe_status(draw)
-        button.onclick = lambda _: asyncio.ensure_future(node.propose(Counter.add(1)))
-        draw()
-        await asyncio.Event().wait()
+    await node.start()
+    node.observe_state(draw)
+    node.observe_status(draw)
+    button.onclick = lambda _: asyncio.ensure_future(node.propose(Counter.add(100)))
+    draw()

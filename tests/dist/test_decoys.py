@@ -149,7 +149,7 @@ def test_following_the_advice_of_an_error_installs_what_is_missing(
 ) -> None:
     python = install(packages).folder / "bin/python"
     failed = subprocess.run([python, "-c", code], capture_output=True, text=True, check=False)
-    advice = failed.stderr.rpartition("In WRaft's repository, run: ")[2]
+    advice = failed.stderr.rpartition("WRaft's repository, run: ")[2]
     run(*with_decoys(index), UV, *shlex.split(advice), "--python", python, cwd=ROOT)
     run(python, "-c", code)
     assert NAMES.isdisjoint(index.asked)

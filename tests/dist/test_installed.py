@@ -173,6 +173,16 @@ def test_pip_installs_a_package_from_its_folder(folder: str, module: str, instal
     install(str(ROOT / "packages" / folder)).python(f"from {module} import *")
 
 
+def test_the_msgspec_of_pyodide_is_refused(install: Install, tmp_path: Path) -> None:
+    environment = install("wraft-core")
+    uv = (sys.executable, "-m", "uv", "pip", "install", f"--python={environment.folder}")
+    run(*uv, "msgspec==0.20.0", cwd=tmp_path)
+    with pytest.raises(AssertionError, match=r'msgspec 0\.20\.0.*Install "msgspec>=0\.22"'):
+        environment.python("import wraft.core")
+    run(*uv, "msgspec>=0.22", cwd=tmp_path)
+    environment.python("import wraft.core")
+
+
 def test_the_extras_of_wraft_bring_their_commands_and_modules(install: Install) -> None:
     environment = install("wraft[introducer,keeper,mqtt,testing,web,webrtc]")
     for command in ("run", "web", "introducer"):

@@ -171,7 +171,8 @@ async def test_if_the_transport_fails_after_its_first_callback_the_member_halts(
 
 async def test_a_cancelled_start_closes_the_storage() -> None:
     storage, transport, node = counted()
-    storage.append = lambda *_, **__: None  # type: ignore[method-assign] # it never calls back
+    pending: list[object] = []
+    storage.append = lambda _, done, **__: pending.append(done)  # type: ignore[method-assign]
     with anyio.move_on_after(0.001) as scope:
         await node.__aenter__()
     assert scope.cancelled_caught

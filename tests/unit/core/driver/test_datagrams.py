@@ -15,7 +15,7 @@ class Member:
         rig.driver.put(PeersChanged(frozenset(peers)))
         self._sent: list[tuple[NodeId, tuple[Datagram, ...]]] = []
         self.received: list[tuple[NodeId, bytes]] = []
-        self.dropped = DroppedMessages()
+        self.dropped = DroppedMessages("a")
         self.router = DatagramRouter(
             rig.raft,
             self.dropped,

@@ -17,7 +17,7 @@ class Transport:
         self.sent: list[tuple[str, Message]] = []
         self.unreachable: set[str] = set()
         self.reported: list[Unreachable] = []
-        self.dropped = DroppedMessages()
+        self.dropped = DroppedMessages("a")
         self.outbox = Outbox(self.send, self.reported.append, self.dropped, max_waiting=2)
 
     def send(self, peer: str, payload: bytes) -> bool:

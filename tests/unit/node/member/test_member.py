@@ -177,7 +177,8 @@ async def test_only_a_member_that_stores_takes_the_vote_of_a_window(*, stores: b
         config=config,
         bootstrap=True,
     )
-    storage = MemoryStorage() if stores else None
+    storage = MemoryStorage()
+    storage.is_volatile = not stores
     async with window, make_member(transport=network.transport(), storage=storage) as bot:
         await bot.node.propose(KeyValue.put("bid", "6"))
         if stores:

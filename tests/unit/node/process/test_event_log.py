@@ -5,7 +5,7 @@ from typing import Any, get_args
 
 import pytest
 
-from wraft.core import Role, events
+from wraft.core import events
 from wraft.node._process.log import TransportEvent, log_event, message_of
 from wraft.transport import common as common_events
 from wraft.transport import webrtc as transport_events
@@ -18,15 +18,6 @@ EMPTY, HALF = (KeeperInfo("wss://k", True, "@1", used, 100) for used in (0, 50))
 EVENTS: list[tuple[Any, str]] = [
     (KeeperChanged(HALF, EMPTY), "keeper wss://k has the copy @1, which is 50% full."),
     (common_events.AddressFailed("wss://k", "no answer"), "no keeper was reached at wss://k"),
-    (events.RoleChanged(Role.PRE_CANDIDATE, 3), "pre-candidate in term 3"),
-    (events.LeaderChanged("a", 3), "a is the leader in term 3"),
-    (events.LeaderChanged(None, 2**52 + 805306371), "no leader in term kept-3 of generation 1"),
-    (events.LeaderChanged(None, 3), "no leader in term 3"),
-    (
-        events.MembersChanged(("a",), ("c",), ("a", "b")),
-        "members: voters a; replacing b; learners c",
-    ),
-    (events.MembersChanged((), (), ()), "members: voters none"),
     (events.ConnectionsChanged(()), "connected to no peer"),
     (events.SnapshotStored(7), "stored a snapshot of all entries up to 7"),
     (events.MessagesDropped(2), "dropped 2 messages"),
@@ -86,18 +77,20 @@ EVENTS: list[tuple[Any, str]] = [
 
 @pytest.mark.parametrize("event, message", EVENTS)
 def test_an_event_has_a_message(event: Any, message: str) -> None:
-    assert message in message_of(event)
+    assert message in (message_of(event) or "")
 
 
 def test_no_event_is_missing() -> None:
     known = {*get_args(events.Event), *get_args(TransportEvent)}
-    assert {type(event) for event, _ in EVENTS} == known
+    logged_by_core = {events.RoleChanged, events.LeaderChanged, events.MembersChanged}
+    assert {type(event) for event, _ in EVENTS} == known - logged_by_core
 
 
 @pytest.mark.parametrize(
     "event, level",
     [
         (events.Halted("full"), logging.ERROR),
+        (events.LeaderChanged("a", 3), None),  # The core logs it.
         (KeeperChanged(HALF, EMPTY), None),
         (KeeperChanged(HALF, KeeperInfo("wss://k")), logging.INFO),
         (KeeperChanged(KeeperInfo("wss://k", error="No."), HALF), logging.WARNING),

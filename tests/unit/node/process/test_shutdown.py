@@ -39,7 +39,7 @@ async def test_a_requested_stop_is_not_an_error(caplog: pytest.LogCaptureFixture
     shutdown.requested.set()
     with caplog.at_level(logging.INFO, logger="wraft.node"):
         shutdown.on_event(events.Halted("this node was stopped"))
-        shutdown.on_event(events.LeaderChanged("b", 3))
+        shutdown.on_event(events.SnapshotStored(3))
     assert [record.levelno for record in caplog.records] == [logging.INFO]
     shutdown.on_status(make_status(error="this node was stopped"))
     assert shutdown.exit_code is ExitCode.DONE

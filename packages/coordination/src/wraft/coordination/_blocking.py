@@ -10,6 +10,7 @@ from wraft.coordination._claims import Claim, Lock, TakenItem
 from wraft.coordination._cluster import Cluster
 from wraft.coordination._lease import Connection
 from wraft.coordination._state import Entry, Holder
+from wraft.core import TimedOut
 
 B = TypeVar("B", bound=Claim)
 T = TypeVar("T")
@@ -28,7 +29,7 @@ class BlockingBlock(Generic[B]):
         self._timeout = timeout
 
     def __enter__(self) -> B:
-        """Acquire the resource, or raise `TimeoutError` if that takes too long."""
+        """Acquire the resource, or raise `TimedOut` if that takes too long."""
         # A signal handler can raise anything here, during the call or just after it has finished.
         raised: Future[BaseException] = Future()
 
@@ -37,8 +38,14 @@ class BlockingBlock(Generic[B]):
             await self._block.__aexit__(type(error), error, None)
 
         async def acquire() -> None:
-            async with asyncio.timeout(self._timeout):
-                await self._block.acquire()
+            limit = asyncio.timeout(self._timeout)
+            try:
+                async with limit:
+                    await self._block.acquire()
+            except TimeoutError:
+                if not limit.expired():
+                    raise
+                raise TimedOut(f"it was not acquired within {self._timeout:g} s") from None
             if raised.done():
                 await release()
             else:
@@ -68,7 +75,7 @@ class BlockingCluster:
     """A blocking `Cluster`, for use in any thread except the member's own.
 
     It is thread-safe, and takes the same parameters as `Cluster`. Methods that wait for other
-    programs take a `timeout` in seconds, after which they raise `TimeoutError`. With a timeout of
+    programs take a `timeout` in seconds, after which they raise `TimedOut`. With a timeout of
     0, a lock or an item is taken only if it is available immediately.
     """
 

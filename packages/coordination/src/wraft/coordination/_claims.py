@@ -9,6 +9,7 @@ from wraft.coordination._errors import LockLost
 from wraft.coordination._lease import Connection, Lease
 from wraft.coordination._state import Coordination, Grant, Kind
 from wraft.core import NoLeader
+from wraft.core.errors import InvalidUse, TimedOut
 
 _MAX_SHORT_LEASES: Final = 5
 """A claim gives up after this many consecutive leases have expired before their first renewal."""
@@ -19,7 +20,7 @@ class Claim(ABC):
 
     _kind: ClassVar[Kind]
     _unavailable: ClassVar[str]
-    """The message of the `TimeoutError` without `wait`."""
+    """The message of the `TimedOut` without `wait`."""
 
     def __init__(
         self, connection: Connection, name: str, *, ttl: float, wait: bool, owner: str = ""
@@ -58,11 +59,11 @@ class Claim(ABC):
     async def _acquire(self) -> Grant:
         """Wait until the claim is granted.
 
-        :raises TimeoutError: it is not available, and `wait` is false
+        :raises TimedOut: it is not available, and `wait` is false
         :raises NoLeader: there is no leader, or writes are too slow for the lease's `ttl`
         """
         if self._lease is not None or self._is_acquiring:
-            raise RuntimeError(
+            raise InvalidUse(
                 "it is already held or being acquired: create a separate object for each task"
             )
         self._is_acquiring = True
@@ -98,7 +99,7 @@ class Claim(ABC):
         if isinstance(progress, Grant) and lease.is_alive:
             return progress
         if progress == "gone" and not self._wait:
-            raise TimeoutError(self._unavailable)
+            raise TimedOut(self._unavailable)
         lease.abandon(was_used=False)
         return None
 
@@ -109,9 +110,7 @@ class Claim(ABC):
     async def _release(self, *, done: bool) -> None:
         lease, self._lease = self._lease, None
         if lease is None:
-            raise RuntimeError(
-                "it is not held. Call `release` only after `acquire`, not in a block"
-            )
+            raise InvalidUse("it is not held. Call `release` only after `acquire`, not in a block")
         if not lease.is_alive:
             lease.abandon()
             raise self._lost(lease)
@@ -241,6 +240,6 @@ class Queue:
     def take(self, *, wait: bool = True) -> TakenItem:
         """Take the next item: `async with queue.take() as item`. Call this separately in each task.
 
-        :param wait: if false, raise `TimeoutError` instead of waiting when no item is available
+        :param wait: if false, raise `TimedOut` instead of waiting when no item is available
         """
         return TakenItem(self._connection, self.name, ttl=self._ttl, wait=wait)

@@ -11,6 +11,7 @@ from wraft.coordination._errors import Conflict, LockLost
 from wraft.coordination._lease import Connection
 from wraft.coordination._state import MAX_DELETED, Coordination, Entry, Holder
 from wraft.core import NoLeader, OutcomeUnknown, Overloaded, RaftError
+from wraft.core.unstable import check_number
 
 T = TypeVar("T")
 
@@ -30,6 +31,7 @@ class Cluster:
     """
 
     def __init__(self, connection: Connection, *, ttl: float = 10.0) -> None:
+        check_number("ttl", ttl)
         self._connection = connection
         self._ttl = ttl
 
@@ -106,7 +108,7 @@ class Cluster:
         """Return a lock: `async with cluster.lock("backup") as lock`. Each task needs its own.
 
         :param owner: the name that `holder` reports. Defaults to "host:process id"
-        :param wait: if false, raise `TimeoutError` instead of waiting when the lock is held
+        :param wait: if false, raise `TimedOut` instead of waiting when the lock is held
         """
         if owner is None:
             owner = f"{socket.gethostname()}:{os.getpid()}"

@@ -7,6 +7,8 @@ another WRaft package. The algorithm itself, free of I/O, is in ``wraft.core._co
 from importlib import import_module
 from typing import TYPE_CHECKING
 
+import msgspec
+
 from wraft.core._commands import NEW_ID, Call, Query, QueryOf, command, query
 from wraft.core._config import STABLE, Config
 from wraft.core._context import Context, StableRandom
@@ -23,10 +25,19 @@ from wraft.core.errors import (
     Refused,
     Stopped,
     StorageError,
+    TimedOut,
     TooLarge,
     Unavailable,
 )
 from wraft.core.interfaces import Journal, State, Storage, Transport
+
+# Pyodide comes with an older msgspec, which nothing compares with our requirements.
+if tuple(map(int, msgspec.__version__.split(".")[:2])) < (0, 22):
+    raise ImportError(
+        f"WRaft does not support msgspec {msgspec.__version__}, which can crash the interpreter or "
+        'fail to migrate data. Install "msgspec>=0.22" from PyPI. In a page, do not load '
+        "Pyodide's own msgspec first: see examples/plain_page"
+    )
 
 if TYPE_CHECKING:
     from wraft.core._admin import Admin
@@ -89,6 +100,7 @@ __all__ = [
     "Stopped",
     "Storage",
     "StorageError",
+    "TimedOut",
     "TooLarge",
     "Transport",
     "Unavailable",

@@ -411,5 +411,5 @@ class Admin:
         finally:
             self._started().requests.operations.forget(name)
         if isinstance(answer, RaftError):
-            raise answer
+            raise self._started().requests.explain(answer)
         return answer

@@ -2,6 +2,8 @@
 
 from collections.abc import Collection, Iterator
 from contextlib import contextmanager
+from inspect import iscoroutinefunction
+from math import isnan
 from typing import Any, Final
 
 from wraft.core._redaction import hide_tokens
@@ -42,10 +44,18 @@ def check_number(name: str, value: Any, *, whole: bool = False, may_be_zero: boo
     raise InvalidConfig(f"{name} is {value!r}, but must be {kind} {least}")
 
 
+def checked_timeout(value: float) -> float:
+    """:raises InvalidConfig: ``value`` is not a number of seconds. It may have run out already."""
+    given: object = value
+    if not isinstance(given, int | float) or isnan(given):
+        raise InvalidConfig(f"timeout is {given!r}, but must be a number of seconds")
+    return value
+
+
 def check_type(name: str, value: object, expected: Any, description: str) -> None:
     """:raises InvalidConfig: ``value`` is not an instance of ``expected``, a type or a union."""
     if not isinstance(value, expected):
-        raise InvalidConfig(f"{name} is {value!r}, but must be {description}")
+        raise InvalidConfig(f"{name} is {value!r:.200}, but must be {description}")
 
 
 def check_no_token(**arguments: object) -> None:
@@ -66,6 +76,21 @@ def check_methods(name: str, value: object, methods: tuple[str, ...]) -> None:
     if missing or isinstance(value, type):
         needed = ", ".join(methods)
         raise InvalidConfig(f"{name} is {value!r}, but must be an object with {needed}")
+
+
+def check_plain(name: str, value: object, methods: tuple[str, ...]) -> None:
+    """:raises InvalidConfig: one of these methods is ``async``, so a call would do nothing."""
+    for method in methods:
+        if iscoroutinefunction(getattr(value, method, None)):
+            raise InvalidConfig(not_plain(name, method))
+
+
+def not_plain(name: str, method: str) -> str:
+    """Describe the mistake of an ``async`` method that nobody awaits."""
+    return (
+        f"the {name}'s {method} is async, but must be a plain def that returns immediately. Hand "
+        "slow work to a task or a thread"
+    )
 
 
 def check_optional(name: str, value: object, *protocols: type) -> None:

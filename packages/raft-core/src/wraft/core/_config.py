@@ -11,6 +11,9 @@ from wraft.core.errors import InvalidConfig
 STABLE: Final = 2
 """The lowest ``voter_priority`` of a member that is expected to keep running."""
 
+TRANSIENT: Final = 1
+"""The default ``voter_priority`` of a member that may leave at any time."""
+
 TRAILING_BYTES: Final = 128 * 1024
 """The maximum total size of the ``trailing_entries``."""
 
@@ -38,7 +41,7 @@ SNAPSHOT_BYTES: Final = 1024 * 1024
 checkpoint if that is larger."""
 
 _MAY_BE_ZERO: Final = frozenset(
-    {"quota_bytes", "thrifty_delay", "commit_save_delay", "trailing_entries", "voter_priority"}
+    {"quota_bytes", "thrifty_delay", "commit_save_delay", "trailing_entries"}
 )
 
 
@@ -63,7 +66,8 @@ class Config(Struct, frozen=True, kw_only=True):
     storage_timeout: float = 6.0
     """A storage that completes no write for this long is considered failed until it does: a leader
     steps down, and a follower stops answering heartbeats. Shorter stalls only delay writes. This is
-    also how far a voter may lag and still count towards fault tolerance.
+    also how far a voter may lag and still count towards fault tolerance. A member that is starting
+    logs a warning after this long, and continues to wait.
     """
     idle_after: float = 5.0
     """After this long without activity, a leader sends fewer heartbeats. If an idle leader fails
@@ -88,16 +92,22 @@ class Config(Struct, frozen=True, kw_only=True):
 
     target_size: int = 3
     """The number of voters to which the cluster grows automatically. It must be odd."""
-    voter_priority: int = STABLE
+    voter_priority: int | None = None
     """How suitable this member is as a voter; the leader prefers higher values.
 
     A member with 2 or more is *stable*, like a server. One with less is *transient*: it may leave
     at any time, like a browser window. Transient members vote only if there is no stable one,
     unless an operator chooses them, and lose their vote as soon as they disconnect.
+
+    The default is 1 if the storage or the transport sets ``is_transient``, as all those for
+    browsers do, and otherwise 2.
     """
     is_volatile: bool | None = None
-    """Whether the storage ends with this member; by default, whether it is a ``MemoryStorage``.
-    While any voter is not volatile, a volatile member has priority 0, and is not promoted.
+    """Whether the member's data ends with its process. By default, whether its storage sets
+    ``is_volatile``, as ``MemoryStorage`` does.
+
+    A volatile member never returns after a restart. It becomes a voter only while most voters are
+    volatile too, and no stable member that stores its data could vote instead.
     """
     switch_immediately: bool = False
     """Whether to switch the cluster to this member's newer release without waiting for the others,
@@ -168,6 +178,8 @@ class Config(Struct, frozen=True, kw_only=True):
                 check_number(name, value, whole=kind is int, may_be_zero=name in _MAY_BE_ZERO)
             elif kind is bool:
                 check_flag(name, value)
+        if self.voter_priority is not None:
+            check_number("voter_priority", self.voter_priority, whole=True, may_be_zero=True)
         check_type("is_volatile", self.is_volatile, bool | None, "True, False or None")
         if self.election_timeout < 2 * self.heartbeat_interval:
             least = f"at least twice heartbeat_interval ({self.heartbeat_interval})"

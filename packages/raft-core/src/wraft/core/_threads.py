@@ -11,7 +11,7 @@ from functools import partial
 from threading import get_ident
 from typing import Any, Final, TypeVar
 
-from wraft.core.errors import OutcomeUnknown, Stopped
+from wraft.core.errors import InvalidUse, OutcomeUnknown, Stopped
 
 T = TypeVar("T")
 
@@ -56,29 +56,49 @@ class Latch:
             event.wait(_SECONDS_BETWEEN_CHECKS)
 
 
+def running_loop() -> asyncio.AbstractEventLoop:
+    """Return the current event loop.
+
+    :raises InvalidUse: the caller runs under another framework, such as trio
+    """
+    try:
+        return asyncio.get_running_loop()
+    except RuntimeError:
+        raise InvalidUse(
+            "WRaft needs asyncio, and does not run under trio: use asyncio.run, or anyio's "
+            '"asyncio" backend'
+        ) from None
+
+
+def wrong_thread(part: str, callback: str) -> str:
+    """Describe the mistake of a storage or a transport that calls back from another thread."""
+    return (
+        f"the {part} called {callback} from another thread than the event loop's: use "
+        f"loop.call_soon_threadsafe({callback}, ...)"
+    )
+
+
 class NodeThread:
     """The thread that runs a node or a client. Create it in a coroutine on that thread."""
 
     __slots__ = ("_process", "ident", "loop")
 
     def __init__(self) -> None:
-        self.loop = asyncio.get_running_loop()
+        self.loop = running_loop()
         self.ident = get_ident()
         self._process = os.getpid()
 
     def run(self, start: Callable[[], Coroutine[Any, Any, T]]) -> T:
         """Await ``start()`` in this thread, and return its result.
 
-        :raises RuntimeError, Stopped, OutcomeUnknown: see ``BlockingNode``
+        :raises InvalidUse, Stopped, OutcomeUnknown: see ``BlockingNode``
         """
         if os.getpid() != self._process:
             raise Stopped("the node runs in the process that this one was forked from")
         if not self.loop.is_running():
             raise Stopped(_LOOP_ENDED)
         if get_ident() == self.ident:
-            raise RuntimeError(
-                "this thread runs the node: use the node itself, and await its calls"
-            )
+            raise InvalidUse("this thread runs the node: use the node itself, and await its calls")
 
         async def call() -> T:
             return await start()

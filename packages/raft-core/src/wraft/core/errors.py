@@ -2,9 +2,11 @@
 
 RaftError
 |-- InvalidConfig              an argument or setting has a wrong type or value
+|-- InvalidUse                 a call from the wrong thread or event loop, or in the wrong order
 |-- InvalidState               the State cannot be used, for example without annotations
 |-- NondeterminismError        a test or a draft found that replicas would differ
 |-- TooLarge                   a command or a message is larger than allowed
+|-- TimedOut                   a condition did not come true in time
 |-- Unavailable                the cluster did not confirm the call; try again later
 |   |-- Overloaded             too many requests are pending; nothing was done
 |   |-- NoLeader               no leader was found in time; nothing was done
@@ -21,6 +23,7 @@ RaftError
 |   |-- WrongApp               the cluster or the journal belongs to another app, or is a draft
 |   `-- Superseded             another copy of its journal has been used
 |-- MalformedMessage           a peer's message cannot be decoded, and was dropped
+|-- TransportFailed            the transport cannot start, or has broken its contract
 |-- StorageError               the journal cannot be used or written; the member stops
 |   |-- UnsupportedVersion     a later version wrote the journal, snapshot or message
 |   |   `-- MissingRelease     the cluster uses a release of the app that this program lacks
@@ -36,14 +39,22 @@ from wraft.core._redaction import hide_tokens
 
 
 class RaftError(Exception):
-    """The base class of all wraft-core errors."""
+    """The base class of the errors that a node, a member, a client or a lock can raise."""
 
 
-class InvalidConfig(RaftError, ValueError):
-    """An argument or setting has a wrong type or value. The message says what is allowed."""
+class InvalidConfig(RaftError, ValueError, TypeError):
+    """An argument or setting has a wrong type or value. The message says what is allowed.
+
+    Every bad argument raises this, including a command that the State does not accept. Packages
+    that do not depend on wraft-core, such as the transports, raise one of its built-in bases.
+    """
 
     def __init__(self, message: str) -> None:
         super().__init__(hide_tokens(message))
+
+
+class InvalidUse(RaftError, RuntimeError):
+    """A call came from the wrong thread or event loop, or in the wrong order. Nothing was done."""
 
 
 class InvalidState(RaftError, TypeError):
@@ -62,6 +73,10 @@ class TooLarge(RaftError, ValueError):
 
     The limit is 256 KiB for an encoded command, and 16 KiB for ``Node.send_message``.
     """
+
+
+class TimedOut(RaftError, TimeoutError):
+    """A condition did not come true in time, or a lock did not become free. Nothing was changed."""
 
 
 class Unavailable(RaftError):
@@ -195,6 +210,10 @@ class Diverged(Stopped):
 
 class MalformedMessage(RaftError):
     """A peer sent a message that cannot be decoded. It was dropped."""
+
+
+class TransportFailed(RaftError, OSError):
+    """The transport cannot start, for example because its address is in use, or it is faulty."""
 
 
 class StorageError(RaftError):

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from operator import call
 from typing import Any, Final, Generic, Protocol, TypeVar, overload
 
-from wraft.core._checks import check_flag, check_node_id, check_type
+from wraft.core._checks import check_flag, check_node_id, check_type, checked_timeout
 from wraft.core._commands import Call, Outcome
 from wraft.core._config import Advice
 from wraft.core._driver.apply import apply_to_copy
@@ -103,7 +103,7 @@ class Host(Generic[S_co]):
 
         ``done`` is called once, possibly before this returns. Exceptions from it are logged.
 
-        :raises Overloaded, TooLarge, StateFailed, Stopped, TypeError: ``done`` is not called
+        :raises Overloaded, TooLarge, StateFailed, Stopped, InvalidConfig: ``done`` is not called
         """
         driver = self._started()
         codec = driver.machine.codec
@@ -119,7 +119,9 @@ class Host(Generic[S_co]):
                     result = error
             _call_logged("submit", done, result)
 
-        seconds = driver.raft.config.propose_timeout if timeout is None else timeout
+        seconds = (
+            driver.raft.config.propose_timeout if timeout is None else checked_timeout(timeout)
+        )
         driver.submit(codec.encode_command(command), seconds, answer)
 
     def submit_read(
@@ -141,7 +143,10 @@ class Host(Generic[S_co]):
                 result = failure
             _call_logged("submit_read", done, result)
 
-        driver.read(driver.raft.config.propose_timeout if timeout is None else timeout, answer)
+        driver.read(
+            driver.raft.config.propose_timeout if timeout is None else checked_timeout(timeout),
+            answer,
+        )
 
     # --- the queue -----------------------------------------------------------------------------
 
@@ -182,7 +187,7 @@ class Host(Generic[S_co]):
             ``OutcomeUnknown``. Not called if the member stops first. Its exceptions are logged
         :param sender: ``Context.sender``, instead of this member's id; stored with the command
         :param is_owner: ``Context.is_owner``; stored with the command
-        :raises Overloaded, TooLarge, Stopped, TypeError: see ``Node.propose``
+        :raises Overloaded, TooLarge, Stopped, InvalidConfig: see ``Node.propose``
         :raises StorageFailed: the ``queue`` could not store the command; it is not applied
         :raises InvalidConfig: ``sender`` is too long, or ``is_owner`` is not a bool
         """

@@ -34,6 +34,9 @@ class Transport(Protocol):
     """Carries messages between members. It may drop, delay, duplicate or reorder them.
 
     A message arrives whole or not at all. Members that lose their connection must reconnect.
+
+    A transport that runs where the member may leave at any time, such as in a browser window, sets
+    the attribute ``is_transient = True``. See ``Config.voter_priority``.
     """
 
     max_payload: int
@@ -163,6 +166,10 @@ class Storage(Protocol):
     """Persists a member's journal: a checkpoint and a sequence of records, all opaque bytes.
 
     The member calls ``load`` first and ``close`` last.
+
+    Two optional attributes tell the leader how suitable the member is as a voter. Set
+    ``is_volatile = True`` if the data ends with the process (``Config.is_volatile``), and
+    ``is_transient = True`` if the member may leave at any time (``Config.voter_priority``).
     """
 
     async def load(self) -> Journal:

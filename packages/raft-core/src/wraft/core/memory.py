@@ -173,6 +173,9 @@ class MemoryStorage:
     :raises InvalidConfig: an argument has a wrong type or value
     """
 
+    is_volatile = True
+    """The data ends with the process; see ``Config.is_volatile``."""
+
     def __init__(self, *, may_tear: bool = False, quota: int | None = None) -> None:
         check_flag("may_tear", may_tear)
         if quota is not None:

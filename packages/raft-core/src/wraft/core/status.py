@@ -10,7 +10,6 @@ from wraft.core._consensus.extensions.releases import (
     members_releases,
     outdated_members,
 )
-from wraft.core._consensus.membership.automatic import priority_of
 from wraft.core._consensus.membership.bootstrap import awaits_voters, peers_in_cluster
 from wraft.core._consensus.membership.other_clusters import own_header
 from wraft.core._consensus.quorum import fault_tolerance
@@ -108,8 +107,8 @@ class PeersStatus(Struct, frozen=True, kw_only=True):
     """Connected voters that are more than ``Config.storage_timeout`` behind, usually because of a
     stalled disk. The leader reports them to all members."""
     voter_priorities: dict[NodeId, int] = {}
-    """The ``Config.voter_priority`` of this member and of each peer that has reported one. See
-    also ``Config.is_volatile``."""
+    """The ``Config.voter_priority`` of this member and of each peer that has reported one, or
+    0 for a volatile member (``Config.is_volatile``)."""
     incompatible: dict[NodeId, str] = {}
     """Connected peers with an incompatible version, and a message on which member to update."""
     in_cluster: tuple[NodeId, ...] = ()
@@ -300,9 +299,7 @@ def status_of(raft: Raft, error: str | None) -> Status:
         peers=PeersStatus(
             in_cluster=in_cluster,
             incomplete_keepers=tuple(sorted(raft.keepers.exhausted.intersection(in_cluster))),
-            voter_priorities={
-                one: priority_of(raft, one) for one in sorted({raft.node_id, *raft.headers})
-            },
+            voter_priorities=_voter_priorities(raft),
             lagging_members=tuple(sorted(lagging)),
             progress=_progress(raft),
         ),
@@ -325,6 +322,13 @@ def status_of(raft: Raft, error: str | None) -> Status:
 def _role(raft: Raft) -> Role:
     votes = raft.node_id in raft.configuration.all_voters
     return Role.LEARNER if raft.role is Role.FOLLOWER and not votes else raft.role
+
+
+def _voter_priorities(raft: Raft) -> dict[NodeId, int]:
+    headers = sorted({**raft.headers, raft.node_id: own_header(raft)}.items())
+    return {
+        member: 0 if header.is_volatile else header.voter_priority for member, header in headers
+    }
 
 
 def _fault_tolerance(raft: Raft, alive: frozenset[NodeId]) -> int:

@@ -29,7 +29,7 @@ from wraft.core._release.conversion import Converter
 from wraft.core._release.rules import check_state
 from wraft.core._sources import RELEASES
 from wraft.core._state_machine.sessions import SessionCommands, decode_session_commands
-from wraft.core._threads import Latch, NodeThread, active_gevent
+from wraft.core._threads import Latch, NodeThread, active_gevent, running_loop
 from wraft.core._types import (
     GENERATION_BITS,
     MAX_COUNT,

@@ -9,7 +9,7 @@ from typing import Final
 from wraft.core import errors
 
 
-class NodeError(Exception):
+class NodeError(errors.RaftError):
     """The base class of this package's errors: a member cannot start, or a command has failed."""
 
 
@@ -33,7 +33,7 @@ class ClientRejected(NodeError):
     """The members rejected the client's token, or run another State."""
 
 
-class PermissionDenied(errors.RaftError):
+class PermissionDenied(NodeError):
     """The client's token lacks a right. Nothing was read or changed."""
 
 

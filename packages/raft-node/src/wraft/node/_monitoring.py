@@ -168,7 +168,8 @@ class _MeasuredStorage:
         self._written = written
         self.load = storage.load
         self.close = storage.close
-        for optional in ("drop_last", "free_space", "can_store_checkpoint"):
+        methods = ("drop_last", "free_space", "can_store_checkpoint")
+        for optional in (*methods, "is_transient", "is_volatile"):
             if hasattr(storage, optional):
                 setattr(self, optional, getattr(storage, optional))
 

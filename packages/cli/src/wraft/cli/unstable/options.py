@@ -84,4 +84,7 @@ class Command(click.Command):
 def how_to_install(extra: str = "") -> str:
     """Return advice that names WRaft by its path, because someone else may own the name on PyPI."""
     suffix = f"[{extra}]" if extra else ""
-    return f'In WRaft\'s repository, run: pip install "./packages/wraft{suffix}"'
+    return (
+        "If you use pipx or uv, see docs/how_to/install.md. Otherwise, in WRaft's repository, run: "
+        f'pip install "./packages/wraft{suffix}"'
+    )

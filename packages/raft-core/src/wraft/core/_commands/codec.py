@@ -42,7 +42,7 @@ from wraft.core._values.schema import CommandDecoder
 from wraft.core._values.unstorable import unencodable_field
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core._wire.messages import FAILED
-from wraft.core.errors import OutcomeUnknown, RaftError
+from wraft.core.errors import InvalidConfig, OutcomeUnknown, RaftError
 from wraft.core.interfaces import State
 
 _encode: Final = msgspec.msgpack.Encoder().encode
@@ -76,11 +76,11 @@ class Codec:
     def encode_command(self, command: object, *, for_timer: bool = False) -> bytes:
         """Encode a command, and check that every member can decode it.
 
-        :raises TypeError: ``apply`` does not take this command, or only from a timer; or an
+        :raises InvalidConfig: ``apply`` does not take this command, or only from a timer; or an
             argument would not arrive unchanged
         """
         if self._timer_only and type(command) in self._timer_only and not for_timer:
-            raise TypeError(
+            raise InvalidConfig(
                 f"{type(command).__name__} is timer-only and cannot be proposed: schedule it with "
                 "context.call_at or call_later, or call it from another command"
             )
@@ -97,11 +97,12 @@ class Codec:
         except (TypeError, ValueError, OverflowError, RecursionError) as error:
             name, state = type(command).__name__, self._kind.__name__
             if isinstance(command, CommandMethod):
-                raise TypeError(f"call the command first: {state}.{command.name}(...)") from None
+                advice = f"call the command first: {state}.{command.name}(...)"
+                raise InvalidConfig(advice) from None
             if isinstance(command, Call) and name in commands_of(self._kind):
                 where = unencodable_field(command, name)
-                raise TypeError(f"an argument of {where} has the wrong type: {error}") from error
-            raise TypeError(f"{name} is not a command of {state}: {error}") from error
+                raise _wrong_argument(where, error) from error
+            raise InvalidConfig(f"{name} is not a command of {state}: {error}") from error
         if type(decoded) not in self._flat_commands or decoded != command:
             self._check_arguments(command, decoded)
         return data
@@ -120,17 +121,17 @@ class Codec:
             ]
         for given, arrived, where, hint in parts:
             if change := _change_in_transit(given, arrived, where, hint):
-                raise TypeError(change)
+                raise InvalidConfig(change)
 
     def encode_query(self, given: Any) -> tuple[Query[Any, Any], bytes]:
         """Return a query as a member would receive it, and its encoding.
 
-        :raises TypeError: it is not a query of this State, or an argument would change
+        :raises InvalidConfig: it is not a query of this State, or an argument would change
         """
         query, state = as_query(given), self._kind.__name__
         name = type(query).__name__
         if not isinstance(query, Query) or name not in self.queries:
-            raise TypeError(
+            raise InvalidConfig(
                 f"{hide_tokens(repr(given)):.100} is not a query of {state}. A member runs only "
                 f"the methods that are marked with @query: pass {state}.method or "
                 f"{state}.method(arguments)"
@@ -139,7 +140,7 @@ class Codec:
             decoded = self.decode_query(name, data := encode(query))
         except (TypeError, ValueError, OverflowError, RecursionError) as error:
             where = unencodable_field(query, name)
-            raise TypeError(f"an argument of {where} has the wrong type: {error}") from error
+            raise _wrong_argument(where, error) from error
         if not is_plain(query, type(decoded)):
             self._check_arguments(query, decoded)
         return decoded, data
@@ -210,3 +211,7 @@ def _change_in_transit(given: object, arrived: object, name: str, kind: Any) -> 
 @cache
 def _rules_for(kind: Any) -> tuple[bool, Callable[[type, type], bool]]:
     return is_flat(kind), is_exact_number if has_any(kind) else is_harmless
+
+
+def _wrong_argument(where: str, error: Exception) -> InvalidConfig:
+    return InvalidConfig(f"an argument of {where} has the wrong type: {error}")

@@ -20,9 +20,10 @@ The driver has no event loop. ``Node`` supplies real time, and the simulator vir
 """
 
 import logging
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from math import inf
+from threading import get_ident
 from typing import Any, Final, get_args
 
 from msgspec.structs import replace
@@ -47,6 +48,7 @@ from wraft.core._consensus.extensions.amnesia import own_incarnation
 from wraft.core._consensus.extensions.releases import outdated_members
 from wraft.core._consensus.log import Restored
 from wraft.core._consensus.raft import Raft
+from wraft.core._driver.activity_log import ActivityLog
 from wraft.core._driver.apply import Applier, known_outcomes, split_forwarded
 from wraft.core._driver.audit import Audit
 from wraft.core._driver.corruption import CorruptionCheck, CorruptState
@@ -65,6 +67,7 @@ from wraft.core._driver.rollback_cost import RollbackCost
 from wraft.core._driver.timer_queue import TimerQueue
 from wraft.core._journal.writer import JournalWriter, LoadedStorage
 from wraft.core._state_machine import StateMachine, decode_session_commands
+from wraft.core._threads import wrong_thread
 from wraft.core._types import (
     MAX_METADATA_BYTES,
     Entry,
@@ -99,6 +102,7 @@ from wraft.core.errors import (
     Stopped,
     StorageFailed,
     Superseded,
+    TransportFailed,
     UnsupportedVersion,
     WrongApp,
 )
@@ -137,13 +141,16 @@ class Driver:
         ``raft`` may have changed
     :param on_datagram, on_needed_peers: see ``Peers``
     :param keep_corrupt: see ``Node``
+    :param on_other_thread: called instead of handling a callback that the storage or the transport
+        has made from another thread. It must pass the error to ``halt`` in this one
     """
 
     # For speed, as in ``RaftState``.
     __slots__ = (
-        "_applier", "_inbox", "_log_clock", "_now", "_pumped", "_pumping", "_timers", "audit",
-        "clock", "corruption", "deadline", "error", "error_type", "health", "is_routine", "journal",
-        "machine", "peers", "quota", "raft", "requests",
+        "_activity", "_applier", "_inbox", "_log_clock", "_now", "_on_other_thread", "_pumped",
+        "_pumping", "_thread", "_timers", "audit", "clock", "corruption", "deadline", "error",
+        "error_type", "health", "is_routine", "journal", "machine", "peers", "quota", "raft",
+        "requests",
     )  # fmt: skip
 
     def __init__(
@@ -163,6 +170,7 @@ class Driver:
         on_datagram: OnDatagram = lambda _sender, _data: None,
         on_needed_peers: Callable[[NeededPeers], None] | None = None,
         keep_corrupt: Callable[[CorruptState], None] = lambda _state: None,
+        on_other_thread: Callable[[RaftError], None] = lambda _error: None,
         advice: Advice = Advice(),  # noqa: B008 - it is frozen
     ) -> None:
         self.deadline = inf
@@ -177,6 +185,8 @@ class Driver:
         self._inbox: list[Input] = []
         self._pumping = False
         self._pumped = pumped
+        self._thread = get_ident()
+        self._on_other_thread = on_other_thread
         self._now = 0.0
         """The time of the current step. Reading the clock costs as much as adding a proposal."""
 
@@ -202,6 +212,7 @@ class Driver:
         self.machine = machine
         self.health = health
         self.audit = Audit(raft)
+        self._activity = ActivityLog(raft)
         self.quota = QuotaAlarm(raft, machine.quota)
         self._log_clock = LogClock(raft.config, raft, machine, health, wall_clock)
         self.corruption = CorruptionCheck(
@@ -458,6 +469,9 @@ class Driver:
         """
         if self.error is not None:
             return
+        if get_ident() != self._thread:
+            self._on_other_thread(TransportFailed(wrong_thread("transport", "deliver")))
+            return
         try:
             header = self.peers.headers.accepted.get(peer)
             if header is None or not payload.startswith(header):
@@ -484,6 +498,13 @@ class Driver:
                 message = self._answer_duplicates(peer, message)
             self._inbox.append(Received(peer, message))
             self._pump()
+
+    def peers_changed(self, peers: Iterable[NodeId]) -> None:
+        """Handle a new set of connected peers."""
+        if get_ident() != self._thread:
+            self._on_other_thread(TransportFailed(wrong_thread("transport", "peers_changed")))
+        else:
+            self.put(PeersChanged(frozenset(peers) - {self.raft.node_id}))
 
     def _on_driver_message(self, peer: NodeId, message: DriverMessage) -> None:
         """Handle a message that the algorithm never sees."""
@@ -661,6 +682,7 @@ class Driver:
         if self.raft.is_routine and self.is_routine:
             self._execute(out)
         else:
+            self._activity.log_step(inputs, out)
             self._execute_with_changes(out)
 
     def _execute(self, out: Output) -> None:
@@ -783,6 +805,9 @@ class Driver:
 
     def _on_written(self, write: Write | Checkpoint | None, error: Exception | None) -> None:
         if self.error is not None:
+            return
+        if get_ident() != self._thread:
+            self._on_other_thread(StorageFailed(wrong_thread("storage", "done")))
             return
         if error is not None:
             _log.error("member %s stops: a write was refused: %s", self.raft.node_id, error)

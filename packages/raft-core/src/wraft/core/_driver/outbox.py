@@ -58,19 +58,29 @@ class Outbox:
         """Send a message now."""
         message = send.message
         payload = encode_message(message, self.header)
-        if type(message) is AppendEntries:
-            for peer in send.to:
-                # The peer would reject what follows a lost message.
-                if peer not in self._unreachable and not self._send(peer, payload):
-                    self._unreachable.add(peer)
-                    self._on_unreachable(Unreachable(peer, message.prev_log_index + 1))
-            return
+        is_append = type(message) is AppendEntries
         for peer in send.to:
-            # A request without data is repeated by the next heartbeat.
-            sent = self._send(peer, payload)
-            if not sent and isinstance(message, InstallSnapshot) and message.data:
-                self._on_unreachable(Unreachable(peer, offset=message.offset))
+            if is_append and peer in self._unreachable:
+                continue  # The peer would reject what follows a lost message.
+            try:
+                if self._send(peer, payload):
+                    continue
+            except Exception as error:  # noqa: BLE001 - the user's code
+                self._dropped.on_send_failed(peer, error)
+            self._on_unsent(peer, message)
 
     def transmit_direct(self, peer: NodeId, message: DriverMessage) -> None:
         """Send one of the driver's own messages now. It may be lost."""
-        self._send(peer, encode_message(message, self.header))
+        payload = encode_message(message, self.header)
+        try:
+            self._send(peer, payload)
+        except Exception as error:  # noqa: BLE001 - the user's code
+            self._dropped.on_send_failed(peer, error)
+
+    def _on_unsent(self, peer: NodeId, message: object) -> None:
+        if isinstance(message, AppendEntries):
+            self._unreachable.add(peer)
+            self._on_unreachable(Unreachable(peer, message.prev_log_index + 1))
+        elif isinstance(message, InstallSnapshot) and message.data:
+            # A request without data is repeated by the next heartbeat.
+            self._on_unreachable(Unreachable(peer, offset=message.offset))

@@ -81,7 +81,7 @@ class Peers:
         on_needed: Callable[[NeededPeers], None] | None,
     ) -> None:
         self._raft = raft
-        self.dropped = DroppedMessages()
+        self.dropped = DroppedMessages(raft.node_id)
         self.outbox = Outbox(send, put, self.dropped, MAX_PENDING)
         self.headers = PeerHeaders(raft, self.dropped, put, self.outbox.transmit)
         self.outbox.header = self.headers.encoded

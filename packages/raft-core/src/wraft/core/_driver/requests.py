@@ -1,9 +1,11 @@
 """The requests that a member has accepted, and that wait for the cluster's answer."""
 
 from collections.abc import Callable, Sequence
+from copy import copy
 
 from wraft.core._config import MAX_PENDING, Advice
 from wraft.core._consensus.effects import Input
+from wraft.core._consensus.extensions.amnesia import known_recovering
 from wraft.core._consensus.membership.bootstrap import awaits_voters
 from wraft.core._consensus.raft import Raft
 from wraft.core._driver.durable_queue import DurableQueue
@@ -23,6 +25,7 @@ class Requests:
 
     __slots__ = (
         "_advice",
+        "_has_stopped",
         "_raft",
         "asked_leader",
         "clients",
@@ -49,6 +52,7 @@ class Requests:
         """The leader that has been sent all of them."""
         self._raft = raft
         self._advice = advice
+        self._has_stopped = False
 
     def timers(self) -> Timers:
         """Return the parts that have deadlines."""
@@ -82,6 +86,7 @@ class Requests:
 
     def fail_all(self, error: RaftError) -> None:
         """Fail reads with this error. Whatever may still take effect gets ``OutcomeUnknown``."""
+        self._has_stopped = True
         # Two exceptions: another app's cluster has ignored them, and tests must see nondeterminism.
         is_certain = isinstance(error, WrongApp | NondeterminismError)
         pending: Callable[..., RaftError] = type(error) if is_certain else OutcomeUnknown
@@ -90,17 +95,53 @@ class Requests:
         self.reads.fail_all(lambda: type(error)(*error.args))
 
     def explain(self, error: RaftError) -> RaftError:
-        """Return this error, with advice if the cluster is closed or has not started yet."""
-        configuration = self._raft.configuration
-        if not isinstance(error, NoLeader):
+        """Return this error, with its cause if the cluster is unavailable for a known reason."""
+        is_open = isinstance(error, OutcomeUnknown) and not str(error).startswith("applied, but")
+        if not (is_open or isinstance(error, NoLeader)) or self._has_stopped:
             return error
+        if (cause := self.why_unavailable()) is None:
+            return error
+        explained = copy(error)  # Several requests may share one error.
+        explained.args = (f"{error}; {cause}",)
+        return explained
+
+    def why_unavailable(self) -> str | None:
+        """Return what keeps the cluster from committing commands, if this member knows."""
+        raft = self._raft
+        configuration = raft.configuration
         if configuration.is_closed:
-            return NoLeader(f"{error}; this cluster is closed: {self._advice.closed}")
-        if awaits_voters(self._raft):
-            return NoLeader(f"{error}; this cluster rejects commands until more members vote")
-        if configuration.members:
-            return error
-        return NoLeader(
-            f"{error}; this member is in no cluster yet: it waits until a leader adds it. If there "
-            f"is no cluster, start it once, with {self._advice.bootstrap}"
-        )
+            return f"this cluster is closed: {self._advice.closed}"
+        if awaits_voters(raft):
+            return "this cluster rejects commands until more members vote"
+        if not configuration.members:
+            unconnected = "" if raft.connected else ", and is connected to no other member"
+            return (
+                f"this member is in no cluster yet{unconnected}: it waits until a leader adds it. "
+                f"If there is no cluster, start it once, with {self._advice.bootstrap}"
+            )
+        if raft.pending_writes.is_stalled(raft.now, raft.config.election_timeout):
+            return "this member's storage has not finished a write: it has not called done"
+        # A member of a large cluster needs no connection to each voter, only to the leader.
+        if raft.leader in raft.connected:
+            return None
+        for voters in filter(None, (configuration.voters, configuration.outgoing)):
+            if cause := _why_no_majority(raft, voters):
+                return cause
+        return None
+
+
+def _why_no_majority(raft: Raft, voters: Sequence[NodeId]) -> str | None:
+    majority = len(voters) // 2 + 1
+    missing = sorted(set(voters) - raft.connected - {raft.node_id})
+    recovering = sorted(known_recovering(raft).intersection(voters).difference(missing))
+    if len(voters) - len(missing) - len(recovering) >= majority:
+        return None
+    if len(voters) == 1:
+        state = "not connected" if missing else "recovering from a crash: force a recovery"
+        return f"the only voter, {voters[0]}, is {state}"
+    causes = [
+        f"{', '.join(members)} {'is' if len(members) == 1 else 'are'} {state}"
+        for members, state in ((missing, "not connected"), (recovering, "recovering from a crash"))
+        if members
+    ]
+    return f"{majority} of the {len(voters)} voters are needed, but {' and '.join(causes)}"

@@ -9,13 +9,18 @@ random identifiers of the latest starts that the journal stores (``extensions.cl
 
 import asyncio
 from collections.abc import Callable, Sequence
+from concurrent.futures import Future, InvalidStateError
+from contextlib import suppress
 from functools import partial
+from inspect import iscoroutine
 from secrets import token_hex
+from threading import get_ident
 from typing import Final
+from weakref import finalize
 
 from msgspec.structs import replace
 
-from wraft.core._checks import check_node_id
+from wraft.core._checks import check_node_id, check_type, not_plain
 from wraft.core._consensus.configuration import Configuration, decode_configuration, encoded_size
 from wraft.core._consensus.effects import Checkpoint
 from wraft.core._consensus.log import Restored, Snapshot
@@ -28,10 +33,12 @@ from wraft.core._journal.records import (
     restore,
     synced_record,
 )
+from wraft.core._journal.writer import Done, write_raised
 from wraft.core._state_machine import Contents, StateMachine
+from wraft.core._threads import wrong_thread
 from wraft.core._types import CLOSED, CONFIGURATION, DRAFT, MAX_METADATA_BYTES, NodeId, Release
 from wraft.core._wire.records import Incarnation
-from wraft.core.errors import InvalidConfig, StorageFailed, Superseded
+from wraft.core.errors import InvalidConfig, RaftError, StorageError, StorageFailed, Superseded
 from wraft.core.interfaces import Journal, Storage, TearingStorage
 
 MAX_NONCES: Final = 8
@@ -62,7 +69,7 @@ async def open_journal(
     :raises Superseded: another copy of this journal has been used
     :raises StorageFailed: the storage rejected a record
     """
-    restored = restore(await storage.load(), node_id)
+    restored = restore(await _load(storage), node_id)
     stored = latest_configuration(restored)
     if are_other_apps(stored.app, app):
         raise wrong_app("the stored data", stored.app, app)
@@ -78,6 +85,17 @@ async def open_journal(
     if bootstrap or restored.bootstraps:
         records.append(bootstrap_record(node_id, cluster, app, release))
     return await _write_first_records(storage, restored, records)
+
+
+async def _load(storage: Storage) -> Journal:
+    try:
+        journal = await storage.load()
+    except RaftError:
+        raise
+    except Exception as error:
+        raise StorageError(f"the storage cannot be loaded: {error!r}") from error
+    check_type("the result of load", journal, Journal, "a Journal")
+    return journal
 
 
 def drop_torn_record(storage: Storage, restored: Restored) -> None:
@@ -134,7 +152,7 @@ async def begin_with_snapshot(
     try:
         check_node_id(node_id)
         _check_first_configuration(first)
-        restored = restore(await storage.load(), node_id)
+        restored = restore(await _load(storage), node_id)
         if restored.snapshot or restored.entries or restored.term > BOOTSTRAP_TERM:
             return
         drop_torn_record(storage, restored)
@@ -156,7 +174,7 @@ async def begin_with_snapshot(
             incarnation=incarnation,
         )
         record = checkpoint_record(sequence + 2, node_id, checkpoint)
-        await _wait_for(partial(storage.checkpoint, record))
+        await _wait_for("checkpoint", partial(storage.checkpoint, record))
     finally:
         await storage.close()
 
@@ -215,19 +233,38 @@ async def append_and_wait(storage: Storage, record: bytes, *, sync: bool = True)
 
     :raises StorageFailed: the storage rejected it
     """
-    await _wait_for(lambda done: storage.append(record, done, sync=sync))
+    await _wait_for("append", lambda done: storage.append(record, done, sync=sync))
 
 
-async def _wait_for(write: Callable[[Callable[[Exception | None], None]], None]) -> None:
-    written = asyncio.Event()
-    errors: list[Exception] = []
+async def _wait_for(method: str, write: Callable[[Done], object]) -> None:
+    """Start a write, and wait until it is durable. Diagnose a storage that breaks its contract.
+
+    :raises StorageFailed: the storage rejected the write
+    :raises InvalidConfig: the storage is faulty
+    """
+    thread = get_ident()
+    written: Future[Exception | None] = Future()
+
+    def finish(error: Exception | None) -> None:
+        with suppress(InvalidStateError):  # It has ended, or was cancelled.
+            written.set_result(error)
 
     def done(error: Exception | None) -> None:
-        if error is not None:
-            errors.append(error)
-        written.set()
+        finish(error if get_ident() == thread else InvalidConfig(wrong_thread("storage", "done")))
 
-    write(done)
-    await written.wait()
-    if errors:
-        raise StorageFailed(f"the storage refused a record: {errors[0]}") from errors[0]
+    # Once the storage has discarded the callback, waiting would never end.
+    finalize(done, finish, InvalidConfig(f"the storage's {method} never called done"))
+    try:
+        result = write(done)
+    except Exception as error:
+        raise write_raised(method, error) from error
+    del done
+    if iscoroutine(result):
+        result.close()
+        raise InvalidConfig(not_plain("storage", method))
+    # The simulator has no event loop, and its storage answers immediately.
+    refusal = written.result() if written.done() else await asyncio.wrap_future(written)
+    if isinstance(refusal, InvalidConfig):
+        raise refusal
+    if refusal is not None:
+        raise StorageFailed(f"the storage refused a record: {refusal}") from refusal

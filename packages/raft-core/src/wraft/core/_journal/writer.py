@@ -17,6 +17,7 @@ from wraft.core._state_machine import StateMachine
 from wraft.core._types import Index, NodeId, Term, WriteId
 from wraft.core._values import Digest
 from wraft.core._wire.records import DigestRecord, Incarnation, encode_record
+from wraft.core.errors import StorageFailed
 from wraft.core.interfaces import BoundedStorage
 
 Done: TypeAlias = Callable[[Exception | None], None]
@@ -54,13 +55,13 @@ class JournalWriter:
         self._sequence += 1
         record = write_record(self._sequence, write)
         self.compaction.on_record(len(record))
-        self._storage.append(record, done, sync=write.sync)
+        self._append(record, done, sync=write.sync)
 
     def write_incarnation(self, term: Term, voted_for: NodeId | None, new: Incarnation) -> None:
         """Store a new incarnation, term or vote, without waiting for the write."""
         self._sequence += 1
         record = synced_record(self._sequence, term, voted_for, new)
-        self._storage.append(record, lambda _: None, sync=True)
+        self._append(record, lambda _: None, sync=True)
 
     def write_digest(self, index: Index, digest: Digest, done: Done) -> None:
         """Store the digest of the state after entry ``index``."""
@@ -69,7 +70,13 @@ class JournalWriter:
         failed_count = digest.failed_count
         record = encode_record(DigestRecord(self._sequence, index, parts, failed_count))
         self.compaction.on_record(len(record))
-        self._storage.append(record, done, sync=False)
+        self._append(record, done, sync=False)
+
+    def _append(self, record: bytes, done: Done, *, sync: bool) -> None:
+        try:
+            self._storage.append(record, done, sync=sync)
+        except Exception as error:
+            raise write_raised("append", error) from error
 
     def _replace(self, checkpoint: Checkpoint, done: Done) -> None:
         if checkpoint.sync:
@@ -78,7 +85,15 @@ class JournalWriter:
         self._sequence += 1
         record = checkpoint_record(self._sequence, self._node_id, checkpoint)
         self.compaction.on_checkpoint(len(record), checkpoint.snapshot.index)
-        self._storage.checkpoint(record, done)
+        try:
+            self._storage.checkpoint(record, done)
+        except Exception as error:
+            raise write_raised("checkpoint", error) from error
+
+
+def write_raised(method: str, error: Exception) -> StorageFailed:
+    """Return the error for a storage whose ``append`` or ``checkpoint`` has raised."""
+    return StorageFailed(f"the storage's {method} raised {error!r} instead of calling done(error)")
 
 
 _CHECK_INTERVAL: Final = 32 * 1024

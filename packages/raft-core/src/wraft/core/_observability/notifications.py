@@ -30,6 +30,9 @@ class Notifications:
         """Whether to call ``notify`` after each run of the pump."""
         self._observers = observers
         self._applied: Callbacks[[Any, Any]] = Callbacks()
+        self._steps: Callbacks[[]] = Callbacks()
+        self._has_step_observers = False
+        """Cheaper than ``bool(self._steps)``, in each step."""
         self._state: Callbacks[[]] = Callbacks()
         self._status: Callbacks[[Status]] = Callbacks()
         self._events: Callbacks[[Event]] = Callbacks()
@@ -67,6 +70,19 @@ class Notifications:
             self._changes = Changes(self._changes.driver)
         return self._events.add(callback)
 
+    def observe_steps(self, callback: Callable[[], None]) -> Callable[[], None]:
+        """Call ``callback`` after each run of the pump, whether or not anything has changed."""
+        self.is_active = True
+        remove = self._steps.add(callback)
+
+        def unsubscribe() -> None:
+            remove()
+            self._has_step_observers = bool(self._steps)
+            self.is_active = any((self._steps, self._state, self._status, self._events))
+
+        self._has_step_observers = True
+        return unsubscribe
+
     def observe_messages(self, callback: Callable[[NodeId, bytes], None]) -> Callable[[], None]:
         """Call ``callback`` with the sender and data of each datagram."""
         return self._messages.add(callback)
@@ -76,6 +92,8 @@ class Notifications:
         self._state.call()
 
     def notify(self, driver: Driver) -> None:
+        if self._has_step_observers:
+            self._steps.call()
         if self._applied_index != driver.raft.applied_index:
             self._applied_index = driver.raft.applied_index
             self._state.call()

@@ -85,15 +85,15 @@ class Subcommand(Command):
         try:
             self._reject_tokens(ctx)
             return self._run(Options(**shared), **own)
-        except (InvalidArgument, InvalidConfig) as error:
-            return _fail(ExitCode.USAGE, error, str(error), as_json=as_json)
-        except (NodeError, RaftError) as error:
-            return _fail(exit_code_of(error), error, str(error), as_json=as_json)
         except Exception as error:
             cause = error.__cause__ if isinstance(error, TypeError) else error
             if isinstance(cause, UnicodeEncodeError) and cause.encoding == "utf-8":
                 text = "an argument is not valid UTF-8: encode binary data, for example with base64"
                 return _fail(ExitCode.USAGE, InvalidArgument(text), text, as_json=as_json)
+            if isinstance(error, InvalidArgument | InvalidConfig):
+                return _fail(ExitCode.USAGE, error, str(error), as_json=as_json)
+            if isinstance(error, RaftError):
+                return _fail(exit_code_of(error), error, str(error), as_json=as_json)
             if self._writes:  # For example, the result cannot be printed.
                 text = f"{error!r}: the command may have been applied"
                 return _fail(ExitCode.OUTCOME_UNKNOWN, error, text, as_json=as_json)

@@ -37,6 +37,7 @@ from wraft.core.unstable import (
     check_no_token,
     check_not_importing,
     check_number,
+    check_type,
     command_failure,
     releases_of,
     resolve,
@@ -189,10 +190,10 @@ class Client(Generic[S_co]):
         check_not_importing("client")
         if self._config_error:
             raise errors.InvalidConfig(self._config_error)
-        loop = asyncio.get_running_loop()
         if self._process not in {0, os.getpid()}:
             self._inherited |= asyncio.all_tasks(self._thread.loop)
         self._thread = NodeThread()
+        loop = self._thread.loop
         self._process = os.getpid()
         self._leaving = None
         self._is_served = False
@@ -307,6 +308,7 @@ class Client(Generic[S_co]):
         :raises PermissionDenied: the token does not allow it; nothing was proposed
         """
         self._require_running()
+        check_type("commands", commands, Iterable, "a list of commands")
         commands = tuple(commands)
         data = [self._codec.encode_command(command) for command in commands]
         try:
@@ -333,7 +335,7 @@ class Client(Generic[S_co]):
         :raises TooLarge: the result exceeds 16 MiB
         :raises NoLeader: no member answered in time
         :raises PermissionDenied: the token does not allow reading the State
-        :raises TypeError: this is not a query of the State, or an argument would change on the way
+        :raises InvalidConfig: this is not a query of the State, or an argument would change
         """
         ask, decode = self._prepare(query)
         return decode(await self._read(ask))
@@ -417,7 +419,7 @@ class Client(Generic[S_co]):
         if self._is_stopped or self._process != os.getpid():
             raise Stopped(self._why_stopped)
         if asyncio.get_running_loop() is not self._thread.loop:
-            raise RuntimeError(
+            raise errors.InvalidUse(
                 "this client runs in another event loop: use `async with` here, or blocking calls"
             )
 
@@ -656,7 +658,8 @@ _ERRORS: Final[dict[str, Callable[[str], Exception]]] = {
     "QueryFailed": errors.QueryFailed,
     "UnknownQuery": UnknownQuery,
     "TooLarge": errors.TooLarge,
-    "ValueError": ValueError,
+    "InvalidConfig": errors.InvalidConfig,
+    "ValueError": errors.InvalidConfig,
 }
 
 

@@ -23,8 +23,7 @@ from wraft.core.interfaces import SelectiveTransport
 from wraft.node._member.network import for_operator, keeper_part, parts_of
 from wraft.transport.common import CombinedTransport, Kind, PeerState
 from wraft.transport.keeper import KeeperTransport
-from wraft.transport.webrtc import IntroducerState
-from wraft.transport.webrtc.unstable import MeshTransport
+from wraft.transport.webrtc import IntroducerState, MeshTransport
 
 CONNECT_TIMEOUT: Final = 10.0
 """Seconds to keep trying known peers after enough members have connected."""

@@ -31,6 +31,7 @@ from wraft.core.unstable import (
     check_state,
     check_type,
     releases_of,
+    running_loop,
 )
 from wraft.node._data_directory import ADDRESSES, BackupFile, DataDirectory, Identity, default_name
 from wraft.node._errors import DataDirectoryRefused
@@ -45,7 +46,7 @@ from wraft.node._stuck_entry import watch_applying
 from wraft.storage.sqlite import SqliteStorage
 from wraft.transport.common import CombinedTransport, cluster_name, new_member_id
 from wraft.transport.common.unstable import NAME_DESCRIPTION, is_member_name, kind_of, parse_keys
-from wraft.transport.webrtc.unstable import MeshTransport
+from wraft.transport.webrtc import MeshTransport
 
 if TYPE_CHECKING:
     from wraft.core import StateChecks
@@ -96,8 +97,8 @@ class Member(Generic[S_co]):
     :param transport: an unstarted transport to use instead of all the network options above
     :param data_directory: where the member stores its data. It is locked while the member runs,
         and `wraft status --data` reaches the member there.
-        Without this or `storage`, the member persists nothing and cannot be restarted. Its
-        `Config.voter_priority` is then 0; see also `Config.is_volatile`
+        Without this or `storage`, the member persists nothing and cannot be restarted; see
+        `Config.is_volatile`
     :param storage: a storage that has not been loaded, instead of `data_directory`
     :param node_id: the id of the member that `storage` belongs to, or None for a new member
     :param name: the name of a new member. If a member loses its storage, a new member with the same
@@ -109,9 +110,7 @@ class Member(Generic[S_co]):
     :param metrics: a `wraft.node.Metrics` for Prometheus. Each member needs its own
     :param checks: detects nondeterminism in `state`. This is slow, so use it only in tests
     :param wall_clock: see `wraft.core.Environment`
-    :raises InvalidInvitationError: `cluster_key` contains no key
     :raises InvalidConfig: an argument is invalid, or two arguments conflict
-    :raises ValueError: the address of an introducer or a keeper is malformed
     :raises InvalidState: `state` is not a valid State. The message lists all problems
     """
 
@@ -148,7 +147,10 @@ class Member(Generic[S_co]):
         if metrics is not None:
             check_methods("metrics", metrics, ("measure", "observe"))
         _check_storage(data_directory, storage, node_id)
-        self._keys = parse_keys(cluster_key)
+        try:
+            self._keys = parse_keys(cluster_key)
+        except ValueError as error:
+            raise InvalidConfig(str(error)) from error
         network = Network(
             listen=listen,
             join=join,
@@ -177,9 +179,6 @@ class Member(Generic[S_co]):
         self._storage = storage
         self.data_directory = None if data_directory is None else Path(data_directory)
         self._new_id = _new_id(node_id, name, self.data_directory)
-        if data_directory is None and storage is None:
-            # If it bootstraps the cluster, it then yields its vote to a process that stores.
-            config = replace(config or Config(), voter_priority=0)
         self._wall_clock = wall_clock
         self._config = config
         self._metrics = metrics
@@ -194,6 +193,7 @@ class Member(Generic[S_co]):
         :raises DataDirectoryRefused: the directory belongs to another cluster, or cannot be used
         :raises RaftError: see `Node` and `Node.__aenter__`
         """
+        running_loop()
         check_not_importing("member")
         async with AsyncExitStack() as stack:
             storage = self._storage
@@ -224,9 +224,6 @@ class Member(Generic[S_co]):
 
             is_stored = storage is not None
             storage = MemoryStorage() if storage is None else storage
-            config = self._config or Config()
-            if config.is_volatile is None:  # The metrics hide the storage's class from the node.
-                config = replace(config, is_volatile=isinstance(storage, MemoryStorage))
             if self._metrics is not None:
                 storage = self._metrics.measure(storage, identity.node_id)
             self.node_id = identity.node_id
@@ -236,7 +233,7 @@ class Member(Generic[S_co]):
                 storage=storage,
                 transport=self.transport,
                 draft=self._draft,
-                config=config,
+                config=self._config,
                 keep_corrupt=keep_corrupt,
                 snapshot_on_exit=is_stored,
                 environment=Environment(
@@ -383,7 +380,10 @@ def _transport(
 ) -> Transport:
     if given is None:
         addresses = None if data_directory is None else Path(data_directory) / ADDRESSES
-        return network.make_transport(*keys, addresses=addresses, on_event=on_event)
+        try:
+            return network.make_transport(*keys, addresses=addresses, on_event=on_event)
+        except (TypeError, ValueError) as error:  # The transports do not depend on the core.
+            raise InvalidConfig(str(error)) from error
     if not network.is_empty or on_event is not None:
         raise InvalidConfig(
             "transport cannot be combined with other network options or with on_event"

@@ -53,8 +53,7 @@ from wraft.node._service.rights import Caller, Rights
 from wraft.node._service.tokens import TokenInfo, Tokens
 from wraft.transport.common import JsonDecoder, PeerStats
 from wraft.transport.keeper import KeeperInfo, KeeperTransport, OtherCopy
-from wraft.transport.webrtc import IntroducerStatus
-from wraft.transport.webrtc.unstable import MeshTransport
+from wraft.transport.webrtc import IntroducerStatus, MeshTransport
 
 if TYPE_CHECKING:
     from wraft.core import Node

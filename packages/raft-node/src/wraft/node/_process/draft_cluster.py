@@ -190,7 +190,7 @@ def _main(reference: str, directory: str, port: str, *flags: str) -> None:
         logging.getLogger(name).setLevel(logging.WARNING)
     try:
         asyncio.run(run_draft(reference, Path(directory), int(port), is_restart=bool(flags)))
-    except (NodeError, RaftError, OSError) as error:
+    except (RaftError, OSError) as error:
         where = f", which is {directory}" if isinstance(error, UnsupportedVersion) else ""
         sys.exit(f"{error}{where}")
     except KeyboardInterrupt:  # It came during the import.

@@ -7,8 +7,8 @@ from typing import Any, Final
 import msgspec
 
 from wraft.cli.unstable.open_files import OpenFileReports
-from wraft.core import NodeId, events
-from wraft.core.unstable import printable, term_text
+from wraft.core import events
+from wraft.core.unstable import printable
 from wraft.node._member.network import describe_keeper, explain_refusal, for_operator
 from wraft.transport import common as common_events
 from wraft.transport import webrtc as transport_events
@@ -108,22 +108,16 @@ def log_event(event: events.Event | TransportEvent) -> None:
             level = logging.DEBUG
         elif event.keeper.error:
             level = logging.WARNING
-    if _log.isEnabledFor(level):
+    if _log.isEnabledFor(level) and (message := message_of(event)):
         fields = {"event": type(event).__name__, **_fields(event)}
-        _log.log(level, "%s", message_of(event), extra={"fields": fields})
+        _log.log(level, "%s", message, extra={"fields": fields})
 
 
-def message_of(event: events.Event | TransportEvent) -> str:  # noqa: C901, PLR0911, PLR0912  one case an event
-    """Return the log message for an event."""
+def message_of(event: events.Event | TransportEvent) -> str | None:  # noqa: C901, PLR0911, PLR0912  one case an event
+    """Return the log message for an event, or None if the core logs it."""
     match event:
-        case events.RoleChanged(role, term):
-            return f"{str(role).replace('_', '-')} in term {term_text(term)}"
-        case events.LeaderChanged(None, term):
-            return f"no leader in term {term_text(term)}"
-        case events.LeaderChanged(leader, term):
-            return f"{leader} is the leader in term {term_text(term)}"
-        case events.MembersChanged(voters, learners, outgoing):
-            return f"members: {_members(voters, learners, outgoing)}"
+        case events.RoleChanged() | events.LeaderChanged() | events.MembersChanged():
+            return None
         case events.ConnectionsChanged(peers):
             return f"connected to {', '.join(peers) or 'no peer'}"
         case events.SnapshotStored(index):
@@ -214,18 +208,6 @@ def _introducer_message(status: transport_events.IntroducerChanged) -> str:
 def _fields(event: Any) -> dict[str, Any]:
     fields = msgspec.to_builtins(event)
     return {name: value for name, value in fields.items() if name != "type"}
-
-
-def _members(
-    voters: tuple[NodeId, ...], learners: tuple[NodeId, ...], outgoing: tuple[NodeId, ...]
-) -> str:
-    parts = [f"voters {', '.join(voters) or 'none'}"]
-    leaving = [member for member in outgoing if member not in voters]
-    if leaving:
-        parts.append(f"replacing {', '.join(leaving)}")
-    if learners:
-        parts.append(f"learners {', '.join(learners)}")
-    return "; ".join(parts)
 
 
 def _in_brackets(detail: str) -> str:

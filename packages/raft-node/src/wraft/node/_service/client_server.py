@@ -24,7 +24,6 @@ from wraft.core.unstable import (
     releases_of,
 )
 from wraft.node._errors import (
-    NodeError,
     PermissionDenied,
     exit_code_of,
     name_of_error,
@@ -406,7 +405,7 @@ class ServedClient:
         response = None
         try:
             await self._send_answer(number, await self._budget.run(respond(), self._turns))
-        except (RaftError, NodeError, TypeError, ValueError) as error:
+        except (RaftError, TypeError, ValueError) as error:
             response = _error_response(number, error)
         if response is not None:  # The error's traceback would keep the result in memory.
             await self._send_when_possible(response)

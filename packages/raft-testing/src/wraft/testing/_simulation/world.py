@@ -7,6 +7,7 @@ from random import Random
 
 from wraft.core import STABLE, Role
 from wraft.core._checks import check_names, check_number, check_type
+from wraft.core._consensus.membership.other_clusters import own_header
 from wraft.testing._invariants.base import InvariantViolated
 from wraft.testing._simulation.actors.clients import QueueWriters, Readers, Writers
 from wraft.testing._simulation.actors.data_loss import (
@@ -227,7 +228,7 @@ def has_converged(cluster: SimulatedCluster) -> bool:
     # A voter that lost its storage stays if no learner is available to replace it automatically.
     has_successor = len(configuration.learners) > len(chosen)
     irreplaceable = set() if has_successor else cluster.retired.intersection(configuration.voters)
-    processes = {raft.node_id for raft in started if raft.config.voter_priority >= STABLE}
+    processes = {raft.node_id for raft in started if own_header(raft).voter_priority >= STABLE}
     chosen_voters = set(configuration.voters).intersection(configuration.chosen)
     eligible = expected - chosen
     if eligible & processes and chosen_voters <= processes:

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
-from wraft.core import QueryFailed, RaftError, Refused
+from wraft.core import InvalidConfig, QueryFailed, RaftError, Refused
 from wraft.core.unstable import CommandDecoder, Method, commands_of, copy_of, isolated, queries_of
 from wraft.web._view.introspection import attributes_of
 
@@ -82,7 +82,7 @@ def answer_query(state: object, name: str, arguments: object) -> str:
 
 def describe_error(error: Exception) -> dict[str, object]:
     """Return the properties of its JavaScript counterpart. See `Refusal` in `room.d.ts`."""
-    kind = type(error).__name__
+    kind = "TypeError" if isinstance(error, InvalidConfig) else type(error).__name__
     if not isinstance(error, Refused):
         return {"name": kind, "message": str(error)}
     details = {}

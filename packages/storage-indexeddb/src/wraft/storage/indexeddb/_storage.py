@@ -82,6 +82,9 @@ class IndexedDbStorage:
     :raises InvalidConfig: `name` is not valid for this purpose
     """
 
+    is_transient = True
+    """A window may close at any time; see `wraft.core.Config.voter_priority`."""
+
     used: int
     """The journal's size in bytes, excluding the browser's overhead."""
 

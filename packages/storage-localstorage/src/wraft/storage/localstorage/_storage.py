@@ -69,6 +69,9 @@ class LocalStorage:
         clears the site's data. Nothing more is written, and the member must stop
     """
 
+    is_transient = True
+    """A window may close at any time; see `wraft.core.Config.voter_priority`."""
+
     quota = QUOTA
     """Code units that local storage has for the whole site."""
 

@@ -45,6 +45,8 @@ class CombinedTransport:
         """The transports, in order of preference."""
         self.max_payload = min((part.max_payload for part in parts), default=sys.maxsize)
         """The size in bytes of the largest message that `send` accepts."""
+        self.is_transient = any(getattr(part, "is_transient", False) for part in parts)
+        """Whether any part says that its member may leave at any time."""
         self._connected = [frozenset[str]()] * len(parts)
         """The connected peers of each transport. A part need not be hashable."""
         self._senders: dict[str, Callable[[str, bytes], bool]] = {}

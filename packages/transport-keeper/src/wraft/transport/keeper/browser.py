@@ -168,4 +168,7 @@ class BrowserPlatform:
 class BrowserKeeperTransport(KeeperTransport):
     """The keeper transport for pages. See `KeeperTransport` for its arguments and methods."""
 
+    is_transient = True
+    """A window may close at any time; see `wraft.core.Config.voter_priority`."""
+
     _platform = BrowserPlatform()

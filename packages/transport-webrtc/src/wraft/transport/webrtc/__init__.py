@@ -16,6 +16,7 @@ from wraft.transport.webrtc._events import (
     SignalIgnored,
     TransportEvent,
 )
+from wraft.transport.webrtc._transport import MeshTransport
 
 __all__ = [
     "IceServer",
@@ -23,6 +24,7 @@ __all__ = [
     "IntroducerRejected",
     "IntroducerState",
     "IntroducerStatus",
+    "MeshTransport",
     "NotAuthenticated",
     "PeerJoined",
     "PeerLeft",

@@ -22,9 +22,13 @@ class WebRTCUnavailable(Exception):
 class BrowserTransport(MeshTransport):
     """The WebRTC transport for browser windows. See `MeshTransport` for arguments and methods.
 
-    It runs in the page's main thread and calls `deliver` directly from each message event. `start`
-    raises `WebRTCUnavailable` if the browser does not support WebRTC.
+    It runs in the page's main thread and calls `deliver` directly from each message event. Call
+    `leave` on the `pagehide` event. In a browser without WebRTC, `start` raises
+    `WebRTCUnavailable`, which a `Node` reports as `TransportFailed`.
     """
+
+    is_transient = True
+    """A window may close at any time; see `wraft.core.Config.voter_priority`."""
 
     _online: Any = None
     """The proxy of the listener to the browser's `online` event."""

@@ -12,7 +12,6 @@ from wraft.transport.webrtc._signalling.addresses import (
     parse_broker_address,
 )
 from wraft.transport.webrtc._signalling.frames import RETRY_SOON, decode
-from wraft.transport.webrtc._transport import MeshTransport
 
 if TYPE_CHECKING:
     from wraft.transport.webrtc._browser.event_handlers import make_caller

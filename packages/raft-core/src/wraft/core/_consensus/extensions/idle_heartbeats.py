@@ -37,6 +37,12 @@ def was_idle_within(raft: RaftState, seconds: float) -> bool:
     return raft.now - raft.idleness.busy_since < seconds
 
 
+def reply_timeout(raft: RaftState) -> float:
+    """Return how long a healthy peer can be silent. An idle leader asks it less often."""
+    timeout = raft.config.election_timeout
+    return timeout * (1 + INTERVAL) if raft.idleness.is_idle else timeout
+
+
 def check_activity(raft: RaftState, leadership: Leadership) -> None:
     """Check for activity: in every step while idle, and otherwise at each heartbeat."""
     if leadership.reconsider or raft.log.last_index != raft.idleness.last_active_index:

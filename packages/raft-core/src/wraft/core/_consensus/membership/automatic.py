@@ -15,7 +15,8 @@ Up to the target size, members vote; all others are learners. The leader follows
   which rules out flapping members. All voters must be reachable, so that the joint configuration
   tolerates as many failures as before. A sole voter yields only to a stable member, because it
   gives up the ability to continue alone.
-- While any voter stores its data, no volatile member is promoted, because it never returns to vote.
+- A volatile member never returns to vote, so it is replaced as soon as it disconnects. It is
+  promoted only among its kind (``ranking``), or to replace one of them.
 - Having been connected longer is no reason to replace a voter, because every change has a cost.
 
 If a peer connects while the cluster has ``Config.max_members``, it displaces a disconnected
@@ -32,17 +33,18 @@ old id gets a tombstone, so it never votes again.
 """
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from math import inf
 
 from msgspec.structs import replace
 
-from wraft.core._config import STABLE, Config
+from wraft.core._config import STABLE
 from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.extensions.idle_heartbeats import reply_timeout
 from wraft.core._consensus.extensions.releases import outdated_members
 from wraft.core._consensus.membership.other_clusters import may_join, own_header
+from wraft.core._consensus.membership.ranking import Ranking
 from wraft.core._consensus.state import Leadership, RaftState
 from wraft.core._types import NodeId, is_keeper, name_of
-from wraft.core._wire.messages import NO_HEADER, Header
+from wraft.core._wire.messages import Header
 
 # --- what the leader observes of its peers --------------------------------------------------------
 
@@ -58,11 +60,14 @@ def next_configuration(
     # A learner that has just disconnected must not become a voter: its vote may be needed soon.
     # One that cannot apply the log could not lead.
     ready = raft.connected.intersection(caught_up) - outdated_members(raft)
-    ready = frozenset(learner for learner in ready if not _is_too_volatile(raft, learner))
+    ranking = Ranking(raft)
+    volatile = frozenset(filter(ranking.is_volatile, ready))
+    if not ranking.admits_volatile:
+        ready -= volatile
     target_size = configuration.target_size or config.target_size
-    if _only_stable_members_vote(raft, ready):
-        ready = frozenset(learner for learner in ready if priority_of(raft, learner) >= STABLE)
-        if (changed := _next_without_transient(raft, leadership, ready, target_size)) is not None:
+    if _only_stable_members_vote(configuration, ranking, ready):
+        ready = frozenset(learner for learner in ready if ranking.priority_of(learner) >= STABLE)
+        if changed := _next_without_transient(raft, leadership, ranking, ready, target_size):
             return changed
     disconnected = configuration.all_voters - raft.connected - {raft.node_id}
     lost = [
@@ -70,13 +75,21 @@ def next_configuration(
         for voter in disconnected
         if _is_silent(raft, leadership, voter, config.replacement_timeout)
     ]
-    gone = [voter for voter in disconnected if voter in lost or _has_left(raft, voter)]
+    gone = [
+        voter for voter in disconnected if voter in lost or _has_left(configuration, ranking, voter)
+    ]
     if gone:
         successors = with_own_names(raft, ready)
-        changed = next_replacement(
-            configuration, caught_up=successors, lost=lost
-        ) or next_substitution(
-            configuration, caught_up=_candidates(raft, leadership, ready), lost=gone
+        candidates = _candidates(raft, leadership, ranking, ready)
+        changed = (
+            next_replacement(configuration, caught_up=successors, lost=lost)
+            or next_substitution(configuration, caught_up=candidates, lost=gone)
+            # A volatile learner is still better than a volatile voter that is gone forever.
+            or next_substitution(
+                configuration,
+                caught_up=_candidates(raft, leadership, ranking, volatile),
+                lost=[*filter(ranking.is_volatile, gone)],
+            )
         )
         if changed is not None:
             return changed
@@ -85,7 +98,7 @@ def next_configuration(
     return next_growth(
         configuration,
         connected=[peer for peer in new if may_join(raft, peer, own)],
-        caught_up=_candidates(raft, leadership, may_vote),
+        caught_up=_candidates(raft, leadership, ranking, may_vote),
         absent=[
             learner
             for learner in configuration.learners
@@ -95,7 +108,7 @@ def next_configuration(
         max_members=config.max_members,
         disconnected=disconnected,
         evictable=_evictable(raft, leadership),
-    ) or _next_exchange(raft, leadership, ready)
+    ) or _next_exchange(raft, leadership, ranking, ready)
 
 
 def next_learners(raft: RaftState, leadership: Leadership) -> Configuration | None:
@@ -125,61 +138,70 @@ def _evictable(raft: RaftState, leadership: Leadership) -> list[NodeId]:
     return sorted(learners, key=lambda one: (leadership.progress[one].last_heard, one))
 
 
-def _only_stable_members_vote(raft: RaftState, ready: Iterable[NodeId]) -> bool:
+def _only_stable_members_vote(
+    configuration: Configuration, ranking: Ranking, ready: Iterable[NodeId]
+) -> bool:
     """Whether a stable member votes or could vote, and no operator has chosen a transient one."""
-    configuration = raft.configuration
-    if any(
-        priority_of(raft, one) < STABLE
-        for one in configuration.chosen
-        if one in configuration.voters
-    ):
+    chosen_voters = set(configuration.chosen).intersection(configuration.voters)
+    if any(ranking.priority_of(voter) < STABLE for voter in chosen_voters):
         return False
     learners = [learner for learner in ready if _may_change(configuration, learner)]
-    return any(_is_stable(raft, member) for member in (*configuration.voters, *learners))
+    return any(map(ranking.is_stable, (*configuration.voters, *learners)))
 
 
 def _next_without_transient(
-    raft: RaftState, leadership: Leadership, ready: Iterable[NodeId], target_size: int
+    raft: RaftState,
+    leadership: Leadership,
+    ranking: Ranking,
+    ready: Iterable[NodeId],
+    target_size: int,
 ) -> Configuration | None:
     """Return the configuration in which transient members have given up their votes, or None.
 
     :param ready: the stable members that can become voters
     """
     configuration = raft.configuration
-    if all(priority_of(raft, voter) >= STABLE for voter in configuration.voters):
+    if all(ranking.priority_of(voter) >= STABLE for voter in configuration.voters):
         return None
     voters = [
         voter
-        for voter in _best_first(raft, set(configuration.voters) - outdated_members(raft))
-        if _is_stable(raft, voter) and _is_available(raft, leadership, voter)
+        for voter in ranking.best_first(set(configuration.voters) - outdated_members(raft))
+        if ranking.is_stable(voter) and _is_available(raft, leadership, voter)
     ]
-    learners = [
-        one for one in _candidates(raft, leadership, ready) if _may_change(configuration, one)
-    ]
+    candidates = _candidates(raft, leadership, ranking, ready)
+    learners = [learner for learner in candidates if _may_change(configuration, learner)]
     if not voters and not any(_has_stayed(raft, learner) for learner in learners):
         return None
-    return next_without_transient(configuration, [*voters, *learners][:target_size])
+    stable = [*voters, *learners][:target_size]
+    if ranking.admits_volatile and len(stable) < ranking.min_volatile:
+        return None  # The others have not caught up yet, or are away.
+    return next_without_transient(configuration, stable)
 
 
 def _next_exchange(
-    raft: RaftState, leadership: Leadership, ready: Iterable[NodeId]
+    raft: RaftState, leadership: Leadership, ranking: Ranking, ready: Iterable[NodeId]
 ) -> Configuration | None:
     voters = raft.configuration.voters
-    lowest = min(priority_of(raft, voter) for voter in voters)
-    better = [one for one in ready if priority_of(raft, one) > lowest and _has_stayed(raft, one)]
+    lowest = min(map(ranking.priority_of, voters))
+    better = [
+        learner
+        for learner in ready
+        if ranking.priority_of(learner) > lowest and _has_stayed(raft, learner)
+    ]
     if not better or not all(_is_available(raft, leadership, voter) for voter in voters):
         return None
-    stable = [*_best_first(raft, voters), *_candidates(raft, leadership, better)]
-    priorities = {member: priority_of(raft, member) for member in stable}
+    stable = [*ranking.best_first(voters), *_candidates(raft, leadership, ranking, better)]
+    priorities = {member: ranking.priority_of(member) for member in stable}
     return next_exchange(raft.configuration, stable=stable, priorities=priorities)
 
 
-def _has_left(raft: RaftState, voter: NodeId) -> bool:
-    """Whether a disconnected voter is unlikely to return soon, because it is transient.
+def _has_left(configuration: Configuration, ranking: Ranking, voter: NodeId) -> bool:
+    """Whether a disconnected voter is unlikely to return soon, because it is transient or volatile.
 
     People often close several in a row. A voter that a client has chosen keeps its place longer.
     """
-    return priority_of(raft, voter) < STABLE and voter not in raft.configuration.chosen
+    is_unlikely = ranking.priority_of(voter) < STABLE or ranking.is_volatile(voter)
+    return is_unlikely and voter not in configuration.chosen
 
 
 def _is_available(raft: RaftState, leadership: Leadership, voter: NodeId) -> bool:
@@ -187,7 +209,7 @@ def _is_available(raft: RaftState, leadership: Leadership, voter: NodeId) -> boo
     return voter == raft.node_id or (
         voter in raft.connected
         and voter not in raft.amnesia.recovering_members
-        and not _is_silent(raft, leadership, voter, raft.config.election_timeout)
+        and not _is_silent(raft, leadership, voter, reply_timeout(raft))
     )
 
 
@@ -196,38 +218,12 @@ def _has_stayed(raft: RaftState, learner: NodeId) -> bool:
     return raft.connected_since[learner] <= raft.now - raft.config.replacement_timeout
 
 
-def _candidates(raft: RaftState, leadership: Leadership, ready: Iterable[NodeId]) -> list[NodeId]:
+def _candidates(
+    raft: RaftState, leadership: Leadership, ranking: Ranking, ready: Iterable[NodeId]
+) -> list[NodeId]:
     """Return the learners that the leader may promote, best first."""
-    return [one for one in _best_first(raft, ready) if not may_be_successor(raft, leadership, one)]
-
-
-def _best_first(raft: RaftState, members: Iterable[NodeId]) -> list[NodeId]:
-    """Sort by suitability as a voter: by priority, then the leader, then the longest connected."""
-    since = raft.connected_since
-    return sorted(members, key=lambda one: (-priority_of(raft, one), since.get(one, -inf), one))
-
-
-def priority_of(raft: RaftState, member: NodeId) -> int:
-    """Return a member's effective ``Config.voter_priority``."""
-    return 0 if _is_too_volatile(raft, member) else _declared(raft, member).voter_priority
-
-
-def _is_too_volatile(raft: RaftState, member: NodeId) -> bool:
-    """Whether a member stores nothing, although this member or a voter is known to."""
-    return bool(_declared(raft, member).is_volatile) and not all(
-        _declared(raft, one).is_volatile
-        for one in (raft.node_id, *raft.headers.keys() & raft.configuration.voters)
-    )
-
-
-def _declared(raft: RaftState, member: NodeId) -> Config | Header:
-    return raft.config if member == raft.node_id else raft.headers.get(member, NO_HEADER)
-
-
-def _is_stable(raft: RaftState, member: NodeId) -> bool:
-    """Whether a member has declared itself stable. An unknown one may be transient."""
-    is_known = member == raft.node_id or member in raft.headers
-    return is_known and priority_of(raft, member) >= STABLE
+    learners = ranking.best_first(ready)
+    return [learner for learner in learners if not may_be_successor(raft, leadership, learner)]
 
 
 def _is_silent(raft: RaftState, leadership: Leadership, member: NodeId, seconds: float) -> bool:

@@ -19,6 +19,7 @@ from wraft.core._consensus.configuration import (
     encoded_size,
 )
 from wraft.core._consensus.extensions import amnesia
+from wraft.core._consensus.extensions.idle_heartbeats import reply_timeout
 from wraft.core._consensus.extensions.releases import next_release
 from wraft.core._consensus.membership.automatic import next_configuration, next_learners
 from wraft.core._consensus.progress import PeerProgress
@@ -280,7 +281,7 @@ def caught_up(raft: RaftState, leadership: Leadership) -> list[NodeId]:
         learner
         for learner in _learners(raft)
         if learner not in raft.amnesia.recovering_members
-        and raft.now - leadership.progress[learner].last_heard < raft.config.election_timeout
+        and raft.now - leadership.progress[learner].last_heard < reply_timeout(raft)
         and (
             leadership.progress[learner].match_index >= raft.commit_index
             or (learner in leadership.rounds and leadership.rounds[learner].keeps_up)

@@ -17,6 +17,7 @@ Two clusters stay separate until an operator stops one of them. Its members can 
 with empty storages.
 """
 
+from wraft.core._config import STABLE
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.extensions.releases import own_upgrade
 from wraft.core._consensus.state import RaftState
@@ -35,13 +36,14 @@ def own_header(raft: RaftState) -> Header:
         cluster, survivor = cluster or leader.cluster, leader.survivor if known else ""
     elif configuration.generation != generation:
         survivor = raft.survivor
+    priority = raft.config.voter_priority
     return Header(
         cluster,
         generation,
         survivor,
         raft.code.release_number,
         raft.code.can_apply,
-        raft.config.voter_priority,
+        STABLE if priority is None else priority,
         raft.app,
         own_upgrade(raft),
         bool(raft.config.is_volatile),

@@ -10,7 +10,17 @@ from itertools import islice
 from math import ceil
 from typing import TYPE_CHECKING, Any, Final, cast
 
-from wraft.core import Call, CommandFailed, Config, Node, OutcomeUnknown, RaftError, Refused, Status
+from wraft.core import (
+    Call,
+    CommandFailed,
+    Config,
+    InvalidConfig,
+    Node,
+    OutcomeUnknown,
+    RaftError,
+    Refused,
+    Status,
+)
 from wraft.core.unstable import Codec, Guess, require_proposable
 from wraft.web._shell.model.presence import MARK, Presence
 from wraft.web._shell.page.urls import format_fragment, parse_fragment
@@ -235,7 +245,7 @@ class MemberRoom(BaseRoom):
     def propose(self, command: Any, *, is_quiet: bool = False) -> asyncio.Future[Any]:
         """Replicate `command`. The call starts it.
 
-        :raises RaftError, TypeError: it was not queued, and the user has been told
+        :raises RaftError: it was not queued, and the user has been told
         """
         self._on_propose()
         future: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
@@ -252,7 +262,7 @@ class MemberRoom(BaseRoom):
         self._identify_sender(command)
         try:
             self._enqueue(command, done)
-        except (RaftError, TypeError) as error:  # User input, such as a lone surrogate, can do it.
+        except RaftError as error:  # User input, such as a lone surrogate, can do it.
             self._on_failure(_as_failure(error))
             raise  # This ends the handler before it clears or closes the field with the text.
         return future
@@ -294,7 +304,7 @@ class MemberRoom(BaseRoom):
         for change in held:
             try:
                 self._enqueue(change.command, change.done)
-            except (RaftError, TypeError) as error:
+            except RaftError as error:
                 change.done(_as_failure(error))
 
     def _on_end(self, outcome: Any, *, is_quiet: bool = False) -> None:
@@ -372,8 +382,8 @@ class MemberRoom(BaseRoom):
         return self._node.observe_messages(take)
 
 
-def _as_failure(error: RaftError | TypeError) -> RaftError:
-    return error if isinstance(error, RaftError) else CommandFailed(str(error))
+def _as_failure(error: RaftError) -> RaftError:
+    return CommandFailed(str(error)) if isinstance(error, InvalidConfig) else error
 
 
 class PendingChanges:

@@ -14,7 +14,7 @@ from collections.abc import Callable, Coroutine
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, Literal
 
-from wraft.core import RaftError
+from wraft.core import InvalidConfig, RaftError
 from wraft.core.errors import StorageInUse
 from wraft.web._shell.page.urls import PageAddress
 from wraft.web._shell.storage.storage_manager import StorageManager
@@ -159,7 +159,8 @@ class Document:
 
     def report(self, error: Exception) -> None:
         """See `wraft.web.app.FullRoom`. The member continues, because the others need its vote."""
-        if not isinstance(error, RaftError):  # The user has already seen why a proposal failed.
+        # The user has already seen why a proposal failed, but a bad argument is a bug in the app.
+        if isinstance(error, InvalidConfig) or not isinstance(error, RaftError):
             _log.error("The app's page has an error", exc_info=error)
             self.has_app_failed = True
             self.redraw()
