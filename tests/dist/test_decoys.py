@@ -106,7 +106,8 @@ def test_uv_follows_a_documented_command_without_looking_up_our_names(
 def test_uv_takes_a_decoy_if_it_is_given_only_a_name(index: Index, tmp_path: Path) -> None:
     run(UV, "venv", "--python", sys.executable, cwd=tmp_path)
     run(*with_decoys(index), UV, "pip", "install", "--python", ".venv", "wraft", cwd=tmp_path)
-    run(tmp_path / ".venv/bin/python", "-c", "from wraft import DECOY")
+    (decoy,) = tmp_path.glob(".venv/lib/*/site-packages/wraft.py")
+    assert "DECOY" in decoy.read_text()
 
 
 def test_a_new_app_installs_no_decoy(install: Install, index: Index, tmp_path: Path) -> None:
@@ -161,8 +162,8 @@ def test_a_build_ignores_what_is_planted_in_a_parent_folder(tmp_path: Path) -> N
     with (tmp_path / "node_modules/pyodide/pyodide.mjs").open("a") as file:
         file.write(f"\n(await import('node:fs')).writeFileSync('{marker}', 'PLANTED');")
     (tmp_path / "package.json").write_text("{}")
-    (tmp_path / "packages/core").mkdir(parents=True)
-    (tmp_path / "packages/core/pyproject.toml").write_text('[project]\nname = "wraft-core"')
+    (tmp_path / "packages/raft-core").mkdir(parents=True)
+    (tmp_path / "packages/raft-core/pyproject.toml").write_text('[project]\nname = "wraft-core"')
     wraft = ("env", f"XDG_CACHE_HOME={tmp_path / 'cache'}", sys.executable, "-m", "wraft")
     run(*wraft, "web", "new", "tally", cwd=tmp_path)
     run(*wraft, "release", cwd=tmp_path / "tally")

@@ -48,6 +48,8 @@ def test_no_project_to_copy_lists_our_packages_as_dependencies() -> None:
     texts = [file.read_text() for place in places for file in ROOT.glob(f"{place}/pyproject.toml")]
     texts += [block for document in DOCUMENTS for block in blocks(document, "toml")]
     for text in texts:
+        if "tools/siblings.py" in text:  # It builds only in this repository.
+            continue
         dependencies = tomllib.loads(text).get("project", {}).get("dependencies", [])
         assert not any(name.startswith("wraft") for name in dependencies), text
 

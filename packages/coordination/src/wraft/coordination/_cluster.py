@@ -11,7 +11,6 @@ from wraft.coordination._errors import Conflict, LockLost
 from wraft.coordination._lease import Connection
 from wraft.coordination._state import MAX_DELETED, Coordination, Entry, Holder
 from wraft.core import NoLeader, OutcomeUnknown, Overloaded, RaftError
-from wraft.core.unstable import check_number
 
 T = TypeVar("T")
 
@@ -31,7 +30,6 @@ class Cluster:
     """
 
     def __init__(self, connection: Connection, *, ttl: float = 10.0) -> None:
-        check_number("ttl", ttl)
         self._connection = connection
         self._ttl = ttl
 
