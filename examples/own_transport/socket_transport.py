@@ -7,7 +7,7 @@ import asyncio
 import secrets
 import tempfile
 from collections.abc import Callable
-from contextlib import AsyncExitStack
+from contextlib import AsyncExitStack, suppress
 from pathlib import Path
 
 from msgspec import Struct
@@ -52,7 +52,13 @@ class SocketTransport:
             await asyncio.sleep(0.05)
 
     async def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        await self._serve((await reader.readline()).decode().strip(), reader, writer)
+        peer = b""
+        with suppress(OSError):
+            peer = await reader.readline()
+        if peer and self._server is not None:
+            await self._serve(peer.decode().strip(), reader, writer)
+        else:  # One side has stopped in the meantime.
+            writer.close()
 
     async def _serve(
         self, peer: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
@@ -65,7 +71,7 @@ class SocketTransport:
         except (OSError, asyncio.IncompleteReadError):
             pass
         finally:
-            writer.close()
+            writer.transport.abort()
             if self._writers.get(peer) is writer:
                 del self._writers[peer]
                 self._peers_changed(frozenset(self._writers))
@@ -85,10 +91,11 @@ class SocketTransport:
         for task in self._tasks:
             task.cancel()
         for writer in self._writers.values():
-            writer.close()
+            writer.transport.abort()  # `close` would wait until the peer has read everything.
         self._writers = {}
         if self._server is not None:
             self._server.close()
+            self._server = None
         await asyncio.gather(*self._tasks, return_exceptions=True)
 
 
