@@ -33,7 +33,10 @@ EXPECTED_SKIPS = (
     "a page has no threads",
     "it has no processes",
     "the builder compares a page's code",
-    "TestFileStorage::",  # The example does not simulate a full disk.
+    "the medium exists only in this one",
+    "this platform cannot fork",
+    "override refuse_writes",  # The example does not simulate a full disk.
+    "override damage",  # The browser storages have their own tests of damaged data.
 )
 """Parts of reasons or test ids. In CI, any other skip fails the run: a prerequisite is missing."""
 
@@ -210,7 +213,8 @@ def pytest_collection_modifyitems(
     for item in items:
         if item.path.is_relative_to(BROWSER_TESTS):
             item.add_marker(pytest.mark.browser)
-        if not tiers.has_quick_tests(item.path):
+        name = item.name.removeprefix("test_").partition("[")[0]
+        if not tiers.has_quick_tests(item.path) or name in tiers.SLOW_CONFORMANCE:
             item.add_marker(pytest.mark.slow)
         if "[firefox" in item.name and not item.get_closest_marker("firefox_in_ci"):
             item.add_marker(pytest.mark.nightly)

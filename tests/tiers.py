@@ -36,6 +36,33 @@ SLOW = (
 )
 """Exceptions: most of their tests start servers, programs or whole pages, or make releases."""
 
+SLOW_CONFORMANCE = frozenset(
+    {
+        "a_bounded_storage_knows_its_free_space",
+        "a_bounded_storage_knows_whether_a_checkpoint_fits",
+        "a_cluster_replicates_through_snapshots_and_restarts",
+        "a_crash_leaves_the_journal_from_before_or_after_a_checkpoint",
+        "a_lost_connection_is_replaced",
+        "a_member_of_a_cluster_keeps_its_data",
+        "a_process_can_be_killed_at_each_step_of_a_checkpoint",
+        "a_process_can_be_killed_at_each_step_of_an_append",
+        "a_process_can_be_killed_at_random_moments",
+        "a_process_can_run_out_of_disk_space",
+        "a_restarted_member_is_connected_again",
+        "a_stream_can_arrive_in_small_pieces",
+        "hundreds_of_checkpoints_replace_each_other",
+        "megabytes_can_be_stored",
+        "members_can_be_idle_or_absent_for_seconds",
+        "members_can_start_in_any_order",
+        "send_to_a_dying_member_neither_raises_nor_blocks",
+        "send_to_a_member_that_does_not_read_neither_blocks_nor_piles_up",
+        "tens_of_thousands_of_records_stay_in_order",
+        "the_send_buffer_is_reused",
+        "writes_can_arrive_at_any_moment",
+    }
+)
+"""The tests of `wraft.testing.conformance` that count as marked `slow`, without `test_`."""
+
 _EXCLUSION = re.compile(r"not (\S+|\(.*\))( and not \S+)*")
 
 

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Callable
+from itertools import takewhile
 from threading import Thread
 
 from wraft.core.interfaces import Journal
@@ -67,6 +68,50 @@ class TruncatesLargeRecords(MemoryStorage):
         super().append(record[:65_535], done)
 
 
+class HasLittleEndianKeys(MemoryStorage):
+    async def load(self) -> Journal:
+        journal = await super().load()
+        keys = sorted(range(len(self.records)), key=lambda key: key.to_bytes(8, "little"))
+        return Journal([self.records[key] for key in keys], journal.checkpoint)
+
+
+class HasFourDigitKeys(MemoryStorage):
+    async def load(self) -> Journal:
+        journal = await super().load()
+        keys = sorted(range(len(self.records)), key="{:04}".format)
+        return Journal([self.records[key] for key in keys], journal.checkpoint)
+
+
+class HasTwoByteKeys(MemoryStorage):
+    def append(self, record: bytes, done: Done, *, sync: bool = False) -> None:
+        super().append(record, done)
+        if len(self.records) > 2**16:
+            self.records[0] = self.records.pop()
+
+
+class LoadsOnePage(MemoryStorage):
+    async def load(self) -> Journal:
+        journal = await super().load()
+        return Journal(journal.records[:1000], journal.checkpoint)
+
+
+class HasSmallMap(MemoryStorage):
+    """Has the default size of LMDB, and does not report it."""
+
+    def __init__(self) -> None:
+        super().__init__(quota=10 * 2**20)
+
+    def can_store_checkpoint(self, size: int) -> bool:
+        return True
+
+
+class StopsAtDamagedRecord(MemoryStorage):
+    async def load(self) -> Journal:
+        journal = await super().load()
+        intact = takewhile(lambda record: not record.endswith(b"?"), journal.records)
+        return Journal(list(intact), journal.checkpoint)
+
+
 class DropsEqualRecords(MemoryStorage):
     async def load(self) -> Journal:
         journal = await super().load()
@@ -116,6 +161,44 @@ class CallsDoneInThread(MemoryStorage):
 class NeverCallsDone(MemoryStorage):
     def append(self, record: bytes, done: Done, *, sync: bool = False) -> None:
         super().append(record, lambda error: None)
+
+
+class AwaitsAppend(MemoryStorage):
+    async def append(self, record: bytes, done: Done, *, sync: bool = False) -> None:  # type: ignore[override]
+        super().append(record, done)
+
+
+class AnswersSyncedRecordsFirst(SlowStorage):
+    def append(self, record: bytes, done: Done, *, sync: bool = False) -> None:
+        super().append(record, (lambda error: None) if sync else done)
+        if sync:
+            done(None)
+
+
+class ForgetsWritesDuringCommit(MemoryStorage):
+    """Does not start another commit for the records that arrive during one."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.queue: list[tuple[Callable[[bytes, Done], None], bytes, Done]] = []
+        self.commit: asyncio.Task[None] | None = None
+
+    def append(self, record: bytes, done: Done, *, sync: bool = False) -> None:
+        self.put(super().append, record, done)
+
+    def checkpoint(self, record: bytes, done: Done) -> None:
+        self.put(super().checkpoint, record, done)
+
+    def put(self, call: Callable[[bytes, Done], None], record: bytes, done: Done) -> None:
+        self.queue.append((call, record, done))
+        if self.commit is None or self.commit.done():
+            self.commit = asyncio.create_task(self.write())
+
+    async def write(self) -> None:
+        batch, self.queue = self.queue, []
+        await asyncio.sleep(0.001)
+        for call, record, done in batch:
+            call(record, done)
 
 
 class LosesAppendsInsideDone(MemoryStorage):
@@ -186,6 +269,10 @@ class CannotReplaceTornRecord(MemoryStorage):
         """Do nothing."""
 
 
+class HidesThatItTears(MemoryStorage):
+    """Its suite has the hook ``tear``, but it does not return ``may_tear``."""
+
+
 # --- checkpoints ----------------------------------------------------------------------------------
 
 
@@ -199,6 +286,38 @@ class IgnoresRecordsAfterCheckpoint(MemoryStorage):
     async def load(self) -> Journal:
         journal = await super().load()
         return journal if journal.checkpoint is None else Journal([], journal.checkpoint)
+
+
+class DeletesOnePage(MemoryStorage):
+    def checkpoint(self, record: bytes, done: Done) -> None:
+        rest = self.records[1000:]
+        super().checkpoint(record, lambda error: None)
+        self.records += rest
+        done(None)
+
+
+class SortsCheckpointsAsText(MemoryStorage):
+    count = 0
+
+    def checkpoint(self, record: bytes, done: Done) -> None:
+        self.count += 1
+        is_last = str(self.count) == max(map(str, range(self.count + 1)))
+        super().checkpoint(record if is_last else self.stored_checkpoint or b"", done)
+
+
+class RemovesRecordsInSecondStep(SlowStorage):
+    def checkpoint(self, record: bytes, done: Done) -> None:
+        def store(record: bytes, done: Done) -> None:
+            self.stored_checkpoint = record
+            self.later(remove, record, done)
+
+        def remove(record: bytes, done: Done) -> None:
+            MemoryStorage.checkpoint(self, record, done)
+
+        self.later(store, record, done)
+
+    def append(self, record: bytes, done: Done, *, sync: bool = False) -> None:
+        self.later(super().append, record, done)
 
 
 class StoresCheckpointAsText(MemoryStorage):
@@ -306,6 +425,11 @@ class AlwaysFitsCheckpoint(BoundedStorage):
         return True
 
 
+class IgnoresUsedSpace(BoundedStorage):
+    def free_space(self) -> int | None:
+        return self.quota
+
+
 # --- close ----------------------------------------------------------------------------------------
 
 
@@ -321,6 +445,26 @@ class ClosesOnce(MemoryStorage):
             raise RuntimeError("closed twice")
         self.closed = True
         await super().close()
+
+
+class AlwaysReportsCrash(MemoryStorage):
+    async def load(self) -> Journal:
+        journal = await super().load()
+        return Journal(journal.records, journal.checkpoint, unclean_shutdown=bool(self.records))
+
+
+class WritesAfterClose(MemoryStorage):
+    async def close(self) -> None:
+        """Keep the journal open."""
+
+
+class LeavesTaskRunning(MemoryStorage):
+    async def load(self) -> Journal:
+        self.task = asyncio.create_task(self.run())
+        return await super().load()
+
+    async def run(self) -> None:
+        await asyncio.sleep(3600)
 
 
 class ClosesOnlyAfterLoad(MemoryStorage):

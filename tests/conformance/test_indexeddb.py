@@ -14,6 +14,7 @@ NAME = journal_name("todo", "0123456789abcdef", "00000000000000aa")
 
 class TestIndexedDbStorage(StorageConformance):
     flushes = True
+    timeout = 5  # The fake slows down as it fills, and one test writes for this long.
 
     def setup_method(self) -> None:
         self.databases = FakeIndexedDb()

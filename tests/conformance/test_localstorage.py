@@ -14,6 +14,8 @@ PREFIX = journal_prefix(*NAMES)
 
 
 class TestLocalStorage(LossyStorageConformance):
+    timeout = 5  # The fake slows down as it fills, and one test writes for this long.
+
     def setup_method(self) -> None:
         self.area = FakeArea()
         self.databases = FakeIndexedDb()

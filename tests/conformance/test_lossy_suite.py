@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 import pytest
 
-from tests.conformance.outcomes import failure, failures, names
+from tests.conformance.outcomes import BOTH_TIERS, failure, failures, names
 from wraft.core.interfaces import Journal, Storage
 from wraft.core.memory import MemoryStorage
 from wraft.testing.conformance import LossyStorageConformance, StorageConformance
@@ -41,7 +41,7 @@ class LossyStorage(MemoryStorage):
         )
 
     def append(self, record: bytes, done: Done, *, sync: bool = False) -> None:
-        if sync:
+        if sync and self._error is None:
             self.synced = record
             self.unclean = False
         super().append(record, done)
@@ -61,9 +61,10 @@ class NeverReportsLoss(LossyStorage):
         return Journal(journal.records, journal.checkpoint, last_synced=self.synced)
 
 
-class AlwaysReportsLoss(LossyStorage):
-    async def close(self) -> None:
-        self.crash()
+class ForgetsSyncedRecordInCheckpoint(LossyStorage):
+    def checkpoint(self, record: bytes, done: Done) -> None:
+        self.synced = None
+        super().checkpoint(record, done)
 
 
 class ReportsLossOnce(LossyStorage):
@@ -111,9 +112,11 @@ class CountsNoStarts(LossyStorage):
 
 
 BROKEN = {
-    "a_clean_shutdown_is_recognized": AlwaysReportsLoss,
     "an_unclean_shutdown_is_reported_until_a_synced_record_is_stored": ReportsLossOnce,
     "the_newest_synced_record_is_known_after_a_crash": KeepsFirstSyncedRecord,
+    "a_checkpoint_keeps_the_synced_record_and_the_report_of_a_crash": (
+        ForgetsSyncedRecordInCheckpoint
+    ),
     "done_can_append_a_synced_record": IgnoresSyncInsideDone,
     "a_crash_loses_the_newest_records_but_no_synced_one": LosesSyncedRecord,
     "an_earlier_clean_shutdown_is_not_taken_for_the_last_one": CountsNoStarts,
@@ -152,12 +155,13 @@ async def test_a_broken_storage_fails(test: str, storage: type[LossyStorage]) ->
 
 
 async def test_a_storage_that_never_reports_a_loss_fails() -> None:
-    failed = await failures(suite_of(NeverReportsLoss))
-    assert "an_unclean_shutdown_is_reported_until_a_synced_record_is_stored" in failed
+    test = "an_unclean_shutdown_is_reported_until_a_synced_record_is_stored"
+    assert await failure(suite_of(NeverReportsLoss), test) is not None
 
 
-async def test_a_correct_storage_passes() -> None:
-    assert await failures(suite_of(LossyStorage)) == {}
+@BOTH_TIERS
+async def test_a_correct_storage_passes(slow: bool) -> None:
+    assert await failures(suite_of(LossyStorage), slow=slow) == {}
 
 
 def test_every_test_of_the_suite_can_fail() -> None:

@@ -23,12 +23,15 @@ class TestMemoryStorage(StorageConformance):
     async def accept_writes(self) -> None:
         self.storage.quota = None
 
-    async def tear(self) -> None:
-        self.storage.records[-1] = self.storage.records[-1][:5]
+    async def damage(self, record: bytes) -> None:
+        self.storage.records[self.storage.records.index(record)] = record[:-1] + b"?"
 
 
 class TestTearingMemoryStorage(TestMemoryStorage):
     may_tear = True
+
+    async def tear(self) -> None:
+        self.storage.records[-1] = self.storage.records[-1][:-3]
 
 
 # --- MemoryTransport passes the transport suite --------------------------------------------------
@@ -38,9 +41,3 @@ class TestMemoryTransport(TransportConformance):
     async def open(self, count: int) -> Sequence[Transport]:
         network = MemoryNetwork()
         return [network.transport() for _ in range(count)]
-
-
-class TestSmallPayloads(TransportConformance):
-    async def open(self, count: int) -> Sequence[Transport]:
-        network = MemoryNetwork()
-        return [network.transport(max_payload=1200) for _ in range(count)]

@@ -1,11 +1,13 @@
 """The storage suite accepts correct storages, and rejects a storage that breaks a guarantee."""
 
+from pathlib import Path
 from unittest import SkipTest
 
 import pytest
 
+from tests.conformance import broken_files as files
 from tests.conformance import broken_storages as broken
-from tests.conformance.outcomes import failure, failures, names
+from tests.conformance.outcomes import BOTH_TIERS, case, failure, failures, names
 from wraft.core.interfaces import Storage
 from wraft.core.memory import MemoryStorage
 from wraft.testing.conformance import StorageConformance
@@ -17,19 +19,33 @@ BROKEN: dict[str, tuple[type[MemoryStorage], ...]] = {
     "equal_records_are_all_kept": (broken.DropsEqualRecords,),
     "synced_records_keep_their_position": (broken.MovesSyncedRecords,),
     "appends_continue_after_a_restart": (broken.OverwritesAfterRestart,),
+    "tens_of_thousands_of_records_stay_in_order": (
+        broken.HasLittleEndianKeys,
+        broken.HasFourDigitKeys,
+        broken.HasTwoByteKeys,
+        broken.LoadsOnePage,
+        broken.DeletesOnePage,
+    ),
+    "megabytes_can_be_stored": (broken.HasSmallMap,),
+    "writes_can_arrive_at_any_moment": (broken.ForgetsWritesDuringCommit,),
+    "a_damaged_record_is_not_skipped": (broken.StopsAtDamagedRecord,),
     "done_is_called_once_per_write_and_in_order": (
+        broken.AwaitsAppend,
+        broken.AnswersSyncedRecordsFirst,
         broken.CallsDoneTwice,
         broken.CallsDoneInThread,
         broken.NeverCallsDone,
     ),
-    "done_can_append_a_record": (broken.LosesAppendsInsideDone, broken.ReordersAppendsInsideDone),
+    "done_can_write": (broken.LosesAppendsInsideDone, broken.ReordersAppendsInsideDone),
     "acknowledged_records_survive_a_crash": (broken.WritesBufferAtClose,),
     "a_storage_that_does_not_flush_reports_a_crash": (broken.NeverFlushes,),
     "a_crash_leaves_the_first_records": (broken.WritesBufferAtClose,),
     "a_checkpoint_replaces_all_earlier_records": (broken.KeepsRecordsBeforeCheckpoint,),
     "records_follow_a_checkpoint": (broken.IgnoresRecordsAfterCheckpoint,),
     "a_checkpoint_can_have_any_bytes_and_size": (broken.StoresCheckpointAsText,),
+    "hundreds_of_checkpoints_replace_each_other": (broken.SortsCheckpointsAsText,),
     "a_crash_leaves_the_journal_from_before_or_after_a_checkpoint": (
+        broken.RemovesRecordsInSecondStep,
         broken.RemovesRecordsBeforeCheckpoint,
         broken.StoresRecordsBeforeCheckpoint,
     ),
@@ -48,17 +64,40 @@ BROKEN: dict[str, tuple[type[MemoryStorage], ...]] = {
         broken.NeverFitsCheckpoint,
         broken.AlwaysFitsCheckpoint,
     ),
-    "a_torn_record_can_be_replaced": (broken.CannotReplaceTornRecord,),
+    "a_bounded_storage_knows_its_free_space": (broken.IgnoresUsedSpace,),
+    "drop_last_removes_only_the_last_record": (broken.CannotReplaceTornRecord,),
+    "a_torn_record_can_be_replaced": (broken.CannotReplaceTornRecord, broken.HidesThatItTears),
+    "a_clean_shutdown_is_recognized": (broken.AlwaysReportsCrash,),
     "close_can_be_repeated": (broken.ClosesOnce,),
     "a_storage_can_be_closed_without_a_load": (broken.ClosesOnlyAfterLoad,),
     "done_is_not_called_after_close": (broken.CallsDoneAfterClose,),
+    "writes_after_close_are_refused": (broken.WritesAfterClose,),
+    "close_ends_all_tasks_and_threads": (broken.LeavesTaskRunning,),
+    "a_member_of_a_cluster_keeps_its_data": (broken.HasLittleEndianKeys, broken.LoadsOnePage),
 }
 
+BROKEN_FILES: dict[str, dict[type[Storage], str]] = {
+    "a_damaged_length_is_not_taken_for_a_torn_record": {files.TrustsLengths: "a checksum"},
+    "a_process_can_be_killed_at_each_step_of_an_append": {
+        files.CallsDoneBeforeCommit: "before the commit"
+    },
+    "a_process_can_be_killed_at_each_step_of_a_checkpoint": {
+        files.OverwritesFile: "in one transaction or rename",
+        files.DeletesInFirstTransaction: "in one transaction",
+        files.DeletesInSecondTransaction: "in one transaction",
+    },
+    "a_process_can_be_killed_at_random_moments": {
+        files.HasTwoTransactionsInOneCall: "after a kill at a random moment"
+    },
+    "a_process_can_run_out_of_disk_space": {files.ForgetsError: "keep the first error"},
+}
+"""With a part of the expected message."""
 
-def suite_of(storage: type[MemoryStorage], *, seconds: float = 30.0) -> type[StorageConformance]:
+
+def suite_of(storage: type[MemoryStorage]) -> type[StorageConformance]:
     class Suite(StorageConformance):
-        timeout = seconds
         flushes = storage is not broken.NeverFlushes
+        timeout = 120 if storage in BROKEN["tens_of_thousands_of_records_stay_in_order"] else 5
 
         def setup_method(self) -> None:
             self.storage = storage()
@@ -76,33 +115,57 @@ def suite_of(storage: type[MemoryStorage], *, seconds: float = 30.0) -> type[Sto
         async def accept_writes(self) -> None:
             self.storage.quota = None
 
-        async def tear(self) -> None:
-            self.storage.records[-1] = self.storage.records[-1][:5]
+        async def damage(self, record: bytes) -> None:
+            self.storage.records[self.storage.records.index(record)] = record[:-1] + b"?"
 
-    return Suite
+    class TearingSuite(Suite):
+        async def tear(self) -> None:
+            self.storage.records[-1] = self.storage.records[-1][:-3]
+
+    tears = storage in BROKEN["a_torn_record_can_be_replaced"]
+    return TearingSuite if tears else Suite
 
 
 @pytest.mark.parametrize(
     "test, storage",
     [
-        pytest.param(
-            test, one, marks=[pytest.mark.real_clock] if one is broken.CallsDoneInThread else []
-        )
+        case(test, storage, real_clock=storage is broken.CallsDoneInThread)
         for test, storages in BROKEN.items()
-        for one in storages
+        for storage in storages
     ],
 )
 async def test_a_broken_storage_fails(test: str, storage: type[MemoryStorage]) -> None:
-    assert await failure(suite_of(storage, seconds=0.1), test) is not None
+    assert await failure(suite_of(storage), test) is not None
 
 
+@pytest.mark.parametrize(
+    "test, kind",
+    [case(test, kind, real_clock=True) for test, kinds in BROKEN_FILES.items() for kind in kinds],
+)
+async def test_a_broken_storage_in_a_file_fails(
+    test: str, kind: type[Storage], tmp_path: Path
+) -> None:
+    error = await failure(files.FileSuite, test, kind=kind, path=tmp_path / "journal")
+    assert BROKEN_FILES[test][kind] in str(error)
+
+
+@pytest.mark.slow
+@pytest.mark.real_clock
+@pytest.mark.parametrize("test", BROKEN_FILES)
+async def test_a_correct_database_passes(test: str, tmp_path: Path) -> None:
+    suite = files.FileSuite()
+    suite.kind, suite.path = files.Database, tmp_path / "journal"
+    await getattr(suite, f"test_{test}")()
+
+
+@BOTH_TIERS
 @pytest.mark.parametrize("storage", [MemoryStorage, broken.SlowStorage, broken.BoundedStorage])
-async def test_a_correct_storage_passes(storage: type[MemoryStorage]) -> None:
-    assert await failures(suite_of(storage)) == {}
+async def test_a_correct_storage_passes(storage: type[MemoryStorage], slow: bool) -> None:
+    assert await failures(suite_of(storage), slow=slow) == {}
 
 
 def test_every_test_of_the_suite_can_fail() -> None:
-    assert BROKEN.keys() == names(StorageConformance)
+    assert BROKEN.keys() | BROKEN_FILES.keys() == names(StorageConformance)
 
 
 async def test_missing_hooks_are_named() -> None:

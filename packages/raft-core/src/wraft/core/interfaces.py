@@ -49,10 +49,12 @@ class Transport(Protocol):
         deliver: Callable[[NodeId, bytes], None],
         peers_changed: Callable[[frozenset[NodeId]], None],
     ) -> None:
-        """Connect as the member ``node_id``. Called once.
+        """Connect as the member ``node_id``, without waiting for peers. Called once.
 
         Both callbacks must be called on the event loop's thread, and never from within ``send``.
 
+        :param node_id: usually 16 hexadecimal digits, or a name such as "db1-9c81d2e0". Raise
+            ``ValueError`` for any other id that the transport cannot carry
         :param deliver: call this with the sender and payload of each message. Members trust the
             sender's id, so the transport must authenticate it
         :param peers_changed: call this with the set of connected peers whenever it changes
@@ -62,12 +64,15 @@ class Transport(Protocol):
     def send(self, peer: NodeId, payload: bytes) -> bool:
         """Send without blocking. Return False if the payload was not sent.
 
+        That includes a peer that is not connected, and a full send buffer. Limit that buffer, so
+        that a slow peer cannot exhaust the memory.
+
         :raises ValueError: the payload is larger than ``max_payload``
         """
         ...
 
     async def stop(self) -> None:
-        """Disconnect. No callback may be called afterwards.
+        """Disconnect, and end all tasks and threads. No callback may be called afterwards.
 
         This must be idempotent, and must work without ``start``.
         """

@@ -2,8 +2,6 @@
 
 Subclass a suite in a test file, and define how your object is created. pytest needs anyio's
 plugin to run the tests. Tests whose hooks are not defined are skipped with a message naming them.
-
-This package may import the interfaces, and ``state_machine``.
 """
 
 from wraft.testing.conformance._state import StateConformance

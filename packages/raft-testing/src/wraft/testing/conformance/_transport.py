@@ -1,15 +1,31 @@
 """Conformance tests for ``Transport``."""
 
-import threading
+import asyncio
+import tracemalloc
 from collections.abc import Sequence
+from functools import partial
+from itertools import permutations
 from random import Random
-from typing import Self
 
 import anyio
+import anyio.lowlevel
 
 from wraft.core import NodeId
-from wraft.core.interfaces import Transport
-from wraft.testing.conformance._waiting import turns, until
+from wraft.core.interfaces import Storage, Transport
+from wraft.core.memory import MemoryStorage
+from wraft.testing.conformance._calls import expect_no_workers
+from wraft.testing.conformance._cluster import MEMBERS, STARTS, Cluster, observed
+from wraft.testing.conformance._endpoints import Endpoint, Endpoints
+from wraft.testing.conformance._sockets import connections, cut, open_sockets, shorten_reads
+from wraft.testing.conformance._waiting import settle, turns
+
+_MIN_PAYLOAD = 272 * 1024
+
+_FLOOD_COUNT = 20_000
+_FLOOD_BYTES = 16 * 1024
+"""Together, these exceed any reasonable limit on the messages or bytes in a send buffer."""
+
+_RECONNECT = "A transport must keep trying to connect, and replace an old connection to a peer."
 
 
 class TransportConformance:
@@ -23,7 +39,8 @@ class TransportConformance:
                 return [MyTransport(network) for _ in range(count)]
 
     The suite starts and stops the transports. It sends lost payloads again, so that the network may
-    lose, duplicate and reorder some.
+    lose, duplicate and reorder some. To restart a member, it starts an unused transport with the
+    member's id. It never restarts the first one, so the others may rely on that one's address.
     """
 
     timeout: float = 30.0
@@ -36,75 +53,161 @@ class TransportConformance:
             "async def open(self, count) -> Sequence[Transport]"
         )
 
-    async def _network(self, count: int, *, echo: bool = False) -> "Endpoints":
+    async def _network(self, count: int) -> Endpoints:
         transports = await self.open(count)
         assert len(transports) == count, f"open({count}) returned {len(transports)} transports"
-        return Endpoints(transports, self.timeout, echo=echo)
+        return Endpoints(transports, self.timeout)
 
     # --- peers ------------------------------------------------------------------------------------
 
     async def test_members_are_connected_as_they_start(self) -> None:
         async with await self._network(3) as network:
-            first, second, third = network.endpoints
-            await first.start()
-            await second.start()
-            await network.connected([first, second])
+            pair = await network.start("", "")
+            third = network.add()
             await third.start()
-            await network.connected([first, second, third])
+            await network.connected([*pair, third])
+
+    async def test_members_can_start_in_any_order(self) -> None:
+        async with await self._network(5) as network:
+            endpoints = [network.add(digit * 16) for digit in "31524"]
+            for endpoint in endpoints[2], endpoints[1], endpoints[0]:
+                await endpoint.start()
+                await settle()
+            await asyncio.gather(endpoints[3].start(), endpoints[4].start())
+            await network.exchange(endpoints, _RECONNECT)
 
     async def test_a_stopped_member_is_no_longer_a_peer(self) -> None:
+        async with await self._network(4) as network:
+            running = await network.start(*(digit * 16 for digit in "2314"))
+            while len(running) > 1:
+                stopped = running.pop()
+                await stopped.stop()
+                await network.exchange(running, "Report each lost peer with peers_changed.")
+                assert not running[0].send(stopped.node_id, b"x"), (
+                    "send to a stopped member returned True"
+                )
+
+    async def test_ids_can_have_names_and_be_prefixes_of_each_other(self) -> None:
+        async with await self._network(4) as network:
+            short = "db-0000000a"
+            ids = short, f"{short}-0000000b", f"{short}-0000000b-0000000c", f"a{short}"
+            await network.exchange(await network.start(*ids))
+
+    async def test_unusual_ids_work_or_are_rejected(self) -> None:
         async with await self._network(3) as network:
-            first, second, third = await network.start()
-            await third.transport.stop()
-            await network.connected([first, second])
-            assert first.send(third.node_id, b"x") is False, (
-                "send to a stopped member returned True"
-            )
-            await first.send_until_received(second, b"x")
+            endpoints = [network.add(name) for name in ("Db:1.a_b", "a b|c,d", "\u00e9*[1]#")]
+            for endpoint in endpoints:
+                try:
+                    await endpoint.start()
+                except (ValueError, OSError):
+                    return
+            await network.exchange(endpoints, "Escape ids, or raise ValueError from start.")
+
+    # --- reconnection -----------------------------------------------------------------------------
+
+    async def test_a_restarted_member_is_connected_again(self) -> None:
+        """Either side may be the one that dials, and may not have noticed the stop yet."""
+        restarts = 8
+        async with await self._network(3 + restarts) as network:
+            running = await network.start(*MEMBERS)
+            for number in range(restarts):
+                stopped = running.pop(1)
+                await stopped.stop()
+                if number % 4 < 2:
+                    await network.connected(running)
+                running.append(network.add(stopped.node_id))
+                await running[-1].start()
+                await network.exchange(running, _RECONNECT)
+            await settle()
+            await network.exchange(running, _RECONNECT)
+
+    async def test_members_can_be_idle_or_absent_for_seconds(self) -> None:
+        async with await self._network(4) as network:
+            *running, absent = await network.start(*(digit * 16 for digit in "132"))
+            await absent.stop()
+            await anyio.sleep(self.timeout / 5)
+            await network.exchange(running, "Does an idle connection or a registration expire?")
+            running.append(network.add(absent.node_id))
+            await running[-1].start()
+            await network.exchange(running, _RECONNECT)
+
+    async def test_a_lost_connection_is_replaced(self) -> None:
+        """This cuts all connections that the transports have opened, including any to a broker."""
+        async with await self._network(3) as network:
+            unrelated = open_sockets()
+            endpoints = await network.start()
+            for _ in range(2):
+                _send_to_all(endpoints, bytes(_MIN_PAYLOAD))
+                for connection in connections(open_sockets() - unrelated):
+                    cut(connection)
+                for _ in range(10):
+                    _send_to_all(endpoints, b"on a broken connection")
+                    await anyio.lowlevel.checkpoint()
+                await settle()
+                await network.exchange(endpoints, f"The connections were cut. {_RECONNECT}")
 
     # --- payloads ---------------------------------------------------------------------------------
 
     async def test_payloads_arrive_with_their_sender(self) -> None:
         async with await self._network(3) as network:
-            endpoints = await network.start()
-            for sender in endpoints:
-                for receiver in endpoints:
-                    if sender is not receiver:
-                        text = f"from {sender.node_id} to {receiver.node_id}"
-                        await sender.send_until_received(receiver, text.encode())
-            await turns()
-            for receiver in endpoints:
-                for reported, payload in receiver.received:
-                    assert payload.decode() == f"from {reported} to {receiver.node_id}", (
-                        f"{receiver.node_id} received {payload!r}, with {reported} as its sender"
-                    )
+            await network.exchange(await network.start())
+            await settle()
+
+    async def test_max_payload_is_enough_for_a_member(self) -> None:
+        async with await self._network(1) as network:
+            limit = network.add().transport.max_payload
+            assert limit >= _MIN_PAYLOAD, f"max_payload is {limit}, but must be {_MIN_PAYLOAD}"
 
     async def test_payloads_can_have_any_bytes_and_sizes(self) -> None:
         async with await self._network(2) as network:
-            sender, receiver = await network.start()
-            limit = sender.transport.max_payload
+            first, second = await network.start()
+            limit = first.transport.max_payload
             rng = Random(2014)
-            sizes = {0, 1, 2, 255, 256, 1199, 16_384, 65_536, limit // 2, limit - 1, limit}
-            payloads = {rng.randbytes(size) for size in sorted(sizes) if size <= limit}
-            payloads |= {bytes(range(256)), b"\0", b"\xff", b"\r\n", b'{"json": 1}'}
-            for payload in sorted(payloads, key=len):
-                await sender.send_until_received(receiver, payload)
-            assert {payload for _, payload in receiver.received} == payloads, (
-                "a payload arrived that was never sent"
-            )
+            sizes = {2**power + extra for power in (0, 7, 8, 14, 16) for extra in (-1, 0, 1)}
+            sizes |= {1199, 210_000, 240_000, 256_000, 260_000, 2**18}  # multiples of chunk sizes
+            sizes |= {limit // 2, limit - 1, limit}
+            payloads = [bytes(range(256)), b"\0", b"\xff", b" \r\n", b'{"json": 1}', b"a:b|c d"]
+            payloads += [rng.randbytes(size) for size in sorted(sizes) if size <= limit]
+            for payload in payloads:
+                await first.send_until_received(second, payload)
+            await second.send_until_received(first, payloads[-1])
+
+    async def test_equal_payloads_all_arrive(self) -> None:
+        """A member repeats its heartbeats and requests verbatim."""
+        async with await self._network(2) as network:
+            sender, receiver = await network.start()
+            for _ in range(10):
+                await sender.send_until_received(receiver, b"the same")
 
     async def test_many_payloads_can_be_sent_concurrently(self) -> None:
         """``send`` returns False for payloads that do not currently fit."""
         async with await self._network(2) as network:
             sender, receiver = await network.start()
-            payloads = [f"number {n} ".encode() * (1 + n % 40) for n in range(200)]
-            for payload in payloads:
-                sender.send(receiver.node_id, payload)
-            for payload in payloads:
-                await sender.send_until_received(receiver, payload)
-            assert {payload for _, payload in receiver.received} == set(payloads), (
-                "a payload arrived that was never sent"
-            )
+            payloads = [b"number %d " % number * (1 + number % 40) for number in range(1100)]
+            await sender.send_until_received(receiver, *payloads)
+
+    async def test_large_payloads_of_several_senders_do_not_mix(self) -> None:
+        async with await self._network(3) as network:
+            rng = Random(2014)
+            sizes = [_MIN_PAYLOAD, 10, 200_000, 70_000, 10, _MIN_PAYLOAD]
+            transfers = [
+                sender.send_until_received(receiver, *map(rng.randbytes, sizes))
+                for sender, receiver in permutations(await network.start(), 2)
+            ]
+            for error in await asyncio.gather(*transfers, return_exceptions=True):
+                if error is not None:
+                    raise error
+
+    async def test_a_stream_can_arrive_in_small_pieces(self) -> None:
+        async with await self._network(2) as network:
+            unrelated = open_sockets()
+            first, second = await network.start()
+            await network.exchange([first, second])
+            for connection in connections(open_sockets() - unrelated):
+                shorten_reads(connection)
+            payloads = [b"piece" * count for count in range(1, 12)]
+            await first.send_until_received(second, *payloads)
+            await second.send_until_received(first, *payloads)
 
     async def test_a_payload_over_max_payload_raises_value_error(self) -> None:
         async with await self._network(2) as network:
@@ -115,194 +218,160 @@ class TransportConformance:
                     f"send of {size} bytes raised no ValueError, and max_payload is {limit}"
                 )
             await sender.send_until_received(receiver, b"small")
-            assert {payload for _, payload in receiver.received} == {b"small"}, (
-                "a part of a refused payload arrived"
-            )
 
     # --- send -------------------------------------------------------------------------------------
 
     async def test_send_to_an_unknown_member_returns_false(self) -> None:
         async with await self._network(2) as network:
             first, second = await network.start()
-            assert first.send("ffffffffffffffff", b"x") is False
+            for _ in range(10):
+                assert not first.send("f" * 16, b"x"), "send to an unknown member returned True"
             await first.send_until_received(second, b"x")
 
-    async def test_no_callback_is_called_from_inside_send(self) -> None:
-        """A member calls ``send`` in the middle of a step."""
+    async def test_send_to_a_dying_member_neither_raises_nor_blocks(self) -> None:
+        async with await self._network(3) as network:
+            first, second, third = await network.start()
+            await network.exchange([first, second, third])
+            stopping = asyncio.ensure_future(second.stop())
+            for number in range(100):
+                for sender in first, third:
+                    sender.send(second.node_id, b"x" * (1 if number % 10 else 70_000))
+                await anyio.sleep(0 if number < 80 else 0.002)
+            await stopping
+            await network.exchange([first, third])
+
+    async def test_send_to_a_member_that_does_not_read_neither_blocks_nor_piles_up(self) -> None:
+        """The receiver cannot read, because the test does not yield to the event loop."""
         async with await self._network(2) as network:
-            first, second = await network.start()
-            for payload in (b"a", b"b" * 1000, b"c" * first.transport.max_payload):
-                await first.send_until_received(second, payload)
-                await second.send_until_received(first, payload)
-            assert not first.faults + second.faults, (first.faults + second.faults)[0]
+            unrelated = open_sockets()
+            sender, receiver = await network.start()
+            await network.exchange([sender, receiver])
+            if open_sockets() - unrelated:
+                assert _flood(sender, receiver) < 0.75 * _FLOOD_COUNT * _FLOOD_BYTES, (
+                    "the send buffer has no limit, so a slow peer would exhaust the memory: "
+                    "return False if it is full"
+                )
+            for number in range(20):
+                sender.send(receiver.node_id, bytes([number]) * _MIN_PAYLOAD)
+            await network.exchange([sender, receiver], "Does it recover from a full buffer?")
+
+    async def test_the_send_buffer_is_reused(self) -> None:
+        async with await self._network(2) as network:
+            sender, receiver = await network.start()
+            payload = Random(2014).randbytes(_MIN_PAYLOAD)
+            for _ in range(64):
+                await sender.send_until_received(receiver, payload)
 
     async def test_a_callback_can_send(self) -> None:
-        async with await self._network(2, echo=True) as network:
-            first, second = await network.start()
-            for number in range(20):
-                reply = (second.node_id, b"%d" % number)
-
-                def replied(reply: tuple[str, bytes] = reply) -> bool:
-                    if reply not in first.received:
-                        first.send(second.node_id, reply[1])
-                    return reply in first.received
-
-                await until(replied, "a reply from inside deliver did not arrive", self.timeout)
-            assert not first.faults + second.faults, (first.faults + second.faults)[0]
+        async with await self._network(2) as network:
+            first, second = network.add(), network.add()
+            for endpoint in first, second:
+                endpoint.on_peers = partial(_greet, endpoint)
+                await endpoint.start()
+            second.on_payload = second.send
+            await network.connected([first, second])
+            with anyio.move_on_after(self.timeout):
+                while not first.received[second.node_id, b"echo"]:
+                    await first.send_until_received(second, b"echo")
+                    await settle()
+            assert first.received[second.node_id, b"echo"], "a reply from inside deliver was lost"
 
     # --- stop -------------------------------------------------------------------------------------
 
     async def test_no_callback_is_called_after_stop(self) -> None:
         async with await self._network(3) as network:
-            first, second, third = await network.start()
-            for number in range(50):
-                first.send(second.node_id, b"before %d" % number)
-            await second.transport.stop()
-            calls = second.calls
-            for number in range(50):
-                first.send(second.node_id, b"after %d" % number)
-            await third.transport.stop()
-            await until(lambda: not first.peers, "a stopped member is still a peer", self.timeout)
-            await turns()
-            assert second.calls == calls, "a callback was called after stop"
+            first, second, third = endpoints = await network.start()
+            for stopping in second, third:
+                for number in range(50):
+                    _send_to_all(endpoints, b"before %d" % number)
+                for _ in range(3 if stopping is third else 0):
+                    await anyio.lowlevel.checkpoint()
+                await stopping.stop()
+                first.send(stopping.node_id, b"after")
+            await network.connected([first])
+            await settle()
 
     async def test_stop_can_be_repeated(self) -> None:
-        async with await self._network(2) as network:
-            first, second = await network.start()
-            await second.transport.stop()
-            await second.transport.stop()
-            await until(lambda: not first.peers, "a stopped member is still a peer", self.timeout)
+        async with await self._network(3) as network:
+            first, second = await network.start("", "")
+            await second.stop()
+            await second.stop()
+            await network.connected([first])
+            successor = network.add(second.node_id)
+            await successor.start()
+            await second.stop()
+            await network.exchange([first, successor], "Does a repeated stop affect a successor?")
 
     async def test_a_transport_can_be_stopped_without_a_start(self) -> None:
         async with await self._network(1) as network:
-            await network.endpoints[0].transport.stop()
+            await network.add().stop()
 
     async def test_a_stopped_transport_sends_nothing(self) -> None:
         async with await self._network(2) as network:
             first, second = await network.start()
-            await first.transport.stop()
-            assert first.send(second.node_id, b"x") is False, "send returned True after stop"
+            await first.stop()
+            assert not first.send(second.node_id, b"x"), "send returned True after stop"
+            await settle()
+
+    async def test_stop_ends_all_tasks_and_threads(self) -> None:
+        """One transport stops while it is still connecting, the others with full buffers."""
+        async with await self._network(3) as network:
+            pair = await network.start("", "")
+            connecting = network.add()
+            await connecting.start()
             await turns()
-            assert (first.node_id, b"x") not in second.received, "a payload arrived"
+            await connecting.stop()
+            await network.exchange(pair)
+            for _ in range(8):
+                _send_to_all(pair, bytes(_MIN_PAYLOAD))
+            for endpoint in pair:
+                await endpoint.stop()
+            for endpoint in network.endpoints:
+                await expect_no_workers(endpoint.transport, self.timeout)
+
+    # --- a cluster --------------------------------------------------------------------------------
+
+    async def test_a_cluster_replicates_through_snapshots_and_restarts(self) -> None:
+        storages = {member: MemoryStorage() for member in MEMBERS}
+        async with await self._network(STARTS) as network:
+
+            async def parts(member: NodeId) -> tuple[Storage, Transport]:
+                endpoint = network.add(member)
+                return storages[member], observed(
+                    endpoint.transport,
+                    start=endpoint.start_for_node,
+                    send=endpoint.send,
+                    stop=endpoint.stop,
+                )
+
+            async with Cluster(parts, self.timeout, writers=25) as cluster:
+                await cluster.exercise()
 
 
-_FIRST_RETRY = 0.02
-"""Seconds before a payload is resent. The interval doubles with each retry."""
+def _send_to_all(endpoints: Sequence[Endpoint], payload: bytes) -> None:
+    for sender, receiver in permutations(endpoints, 2):
+        sender.send(receiver.node_id, payload)
 
 
-class Endpoint:
-    """Wraps a transport under test and records its callbacks.
-
-    :param echo: send each payload back from inside ``deliver``
-    """
-
-    def __init__(
-        self, node_id: NodeId, transport: Transport, network: "Endpoints", *, echo: bool
-    ) -> None:
-        self.node_id = node_id
-        self.transport = transport
-        self.peers: frozenset[NodeId] = frozenset()
-        self.received: list[tuple[NodeId, bytes]] = []
-        """The sender and the payload of all messages."""
-        self.calls = 0
-        """The number of callbacks received."""
-        self.faults: list[str] = []
-        """The calls that violated the interface."""
-        self._echo = echo
-        self._network = network
-        self._thread = 0
-
-    async def start(self) -> None:
-        self._thread = threading.get_ident()
-        await self.transport.start(self.node_id, self._deliver, self._peers_changed)
-
-    def send(self, peer: NodeId, payload: bytes) -> bool:
-        """Send a payload once.
-
-        :raises AssertionError: ``send`` raised an exception, or did not return a bool
-        """
-        self._network.sending.append(self.node_id)
-        try:
-            sent = self.transport.send(peer, payload)
-        except Exception as error:
-            raise AssertionError(f"send of {len(payload)} bytes raised {error!r}") from error
-        finally:
-            self._network.sending.pop()
-        assert isinstance(sent, bool), f"send returned {sent!r} instead of True or False"
-        return sent
-
-    async def send_until_received(self, receiver: "Endpoint", payload: bytes) -> None:
-        """Send a payload until it arrives, since the network may lose some."""
-        message = (self.node_id, payload)
-        interval = _FIRST_RETRY
-        timeout = self._network.timeout
-        with anyio.move_on_after(timeout):
-            while message not in receiver.received:
-                self.send(receiver.node_id, payload)
-                with anyio.move_on_after(interval):
-                    await until(lambda: message in receiver.received, "", timeout)
-                interval *= 2
-        assert message in receiver.received, (
-            f"a payload of {len(payload)} bytes did not arrive unchanged, with its sender "
-            f"(waited {timeout:g} seconds)"
-        )
-
-    def _deliver(self, sender: NodeId, payload: bytes) -> None:
-        self._check_call("deliver")
-        self.received.append((sender, bytes(payload)))
-        if self._echo:
-            self.send(sender, payload)
-
-    def _peers_changed(self, peers: frozenset[NodeId]) -> None:
-        self._check_call("peers_changed")
-        self.peers = frozenset(peers)
-
-    def _check_call(self, name: str) -> None:
-        self.calls += 1
-        if self._network.sending:
-            self.faults.append(f"{name} was called from inside send")
-        if threading.get_ident() != self._thread:
-            self.faults.append(f"{name} was called in another thread than the event loop's")
+def _greet(endpoint: Endpoint, peers: frozenset[NodeId]) -> None:
+    for peer in peers:
+        endpoint.send(peer, b"hello")
 
 
-class Endpoints:
-    """All transports of one network, which are stopped on exit.
-
-    :param echo: all but the first send each payload back
-    """
-
-    def __init__(self, transports: Sequence[Transport], timeout: float, *, echo: bool) -> None:
-        self.endpoints = [
-            Endpoint(f"{number:016x}", transport, self, echo=echo and number > 1)
-            for number, transport in enumerate(transports, 1)
-        ]
-        self.timeout = timeout
-        self.sending: list[NodeId] = []
-        """The members that are currently inside ``send``."""
-
-    async def __aenter__(self) -> Self:
-        return self
-
-    async def __aexit__(self, *_: object) -> None:
-        for endpoint in self.endpoints:
-            await endpoint.transport.stop()
-
-    async def start(self) -> Sequence[Endpoint]:
-        """Start all transports, and wait until they are connected."""
-        for endpoint in self.endpoints:
-            await endpoint.start()
-        await self.connected(self.endpoints)
-        return self.endpoints
-
-    async def connected(self, endpoints: Sequence[Endpoint]) -> None:
-        """Wait until each of these transports has reported exactly the others as its peers."""
-        members = frozenset(endpoint.node_id for endpoint in endpoints)
-        for endpoint in endpoints:
-            await until(
-                lambda one=endpoint: one.peers == members - {one.node_id},  # type: ignore[misc] # mypy cannot infer `one`
-                f"{endpoint.node_id} did not report exactly the other members as its peers",
-                self.timeout,
-            )
+def _flood(sender: Endpoint, receiver: Endpoint) -> int:
+    """Send until ``send`` returns False, and return by how many bytes the memory has grown."""
+    noise = Random(2014).randbytes(_FLOOD_BYTES)
+    was_tracing = tracemalloc.is_tracing()
+    tracemalloc.start()
+    try:
+        before, _ = tracemalloc.get_traced_memory()
+        for number in range(_FLOOD_COUNT):
+            if not sender.send(receiver.node_id, b"%d" % number + noise):
+                break
+        return tracemalloc.get_traced_memory()[0] - before
+    finally:
+        if not was_tracing:
+            tracemalloc.stop()
 
 
 def _raises_value_error(sender: Endpoint, receiver: Endpoint, size: int) -> bool:

@@ -11,6 +11,8 @@ _INTERVAL = 0.002
 _TURNS = 50
 """More event loop iterations than any chain of callbacks needs."""
 
+_SETTLE_DELAY = 0.2
+
 
 async def until(condition: Callable[[], bool], failure: str, timeout: float) -> None:  # noqa: ASYNC109 - it adds a message
     """Wait until a condition is true.
@@ -27,3 +29,9 @@ async def turns() -> None:
     """Let the event loop run all callbacks that are ready, and those that follow from them."""
     for _ in range(_TURNS):
         await checkpoint()
+
+
+async def settle() -> None:
+    """Give a callback that must not be called the time to arrive, even from a thread or a timer."""
+    await anyio.sleep(_SETTLE_DELAY)
+    await turns()
