@@ -29,6 +29,8 @@ async def test_an_election_is_logged_once_by_each_member(caplog: pytest.LogCaptu
     async with three() as (a, _, c):
         await asyncio.sleep(1)
         assert f"member {C} has the voters {A}, {B}, {C}" in lines(caplog, logging.INFO)
+        roles = [line for line in lines(caplog, logging.INFO) if f"{C} is a " in line]
+        assert [line.split()[4] for line in roles[-2:]] == ["learner", "follower"]
         before = a.status()
         caplog.clear()
         await a.admin.transfer_leadership(B)
@@ -96,6 +98,14 @@ async def test_a_timeout_names_the_missing_voters(call: str) -> None:
         cause = f"2 of the 3 voters are needed, but {B}, {C} are not connected"
         with pytest.raises((Unavailable, TimedOut), match=cause):
             await calls[call]()
+
+
+async def test_a_timeout_names_the_leader_that_only_this_member_cannot_reach() -> None:
+    network = MemoryNetwork()
+    async with three(network=network) as (_, b, _):
+        network.disconnect(A, B)
+        with pytest.raises(NoLeader, match=f"hears from no leader, and {A} is not connected"):
+            await b.read(lambda state: state.items)
 
 
 async def test_a_timeout_names_the_only_voter() -> None:

@@ -68,6 +68,7 @@ def raise_an_error(*_: object) -> None:
     [
         (lambda done: in_a_thread(done, None), InvalidConfig, "call_soon_threadsafe"),
         (lambda done: asyncio.to_thread(done, None), InvalidConfig, "append is async"),
+        (lambda done: done(True), InvalidConfig, "done is True, but must be None or an exception"),
         (lambda _: None, InvalidConfig, "append never called done"),
         (raise_an_error, StorageFailed, r"no such table.*instead of calling done\(error\)"),
     ],
@@ -110,7 +111,7 @@ async def test_a_start_that_waits_for_its_storage_says_so_and_continues(
             return await super().load()
 
     async with member(storage=SlowStorage(), bootstrap=True):
-        assert f"member {A} cannot start yet, because after 6 s its storage" in caplog.text
+        assert f"member {A} has waited 6 s: its storage has not returned from load" in caplog.text
 
 
 @pytest.mark.parametrize(
@@ -156,3 +157,40 @@ async def test_a_transport_that_cannot_start_raises_our_error() -> None:
     async with member(network=network):
         with pytest.raises(TransportFailed, match="is already on this network"):
             await member(network=network).start()
+
+
+@pytest.mark.parametrize(
+    "mistake, message",
+    [
+        (
+            lambda deliver, _: deliver(b"peer", b""),
+            "deliver(bytes, bytes), not deliver(str, bytes)",
+        ),
+        (lambda deliver, _: deliver(B, "text"), "deliver(str, str), not deliver(str, bytes)"),
+        (lambda _, peers_changed: peers_changed({b"peer"}), "an id that is not a str"),
+    ],
+)
+async def test_a_callback_with_wrong_types_is_named(mistake: Any, message: str) -> None:
+    async def start(_: NodeId, *callbacks: object) -> None:
+        mistake(*callbacks)
+
+    transport: Any = MemoryNetwork().transport()
+    transport.start = start
+    async with member(transport=transport) as node:
+        assert message in str(node.status().error)
+
+
+@pytest.mark.parametrize("method, kind", [("close", StorageError), ("stop", TransportFailed)])
+async def test_a_part_that_is_slow_to_shut_down_and_then_fails_is_named(
+    method: str, kind: type[Exception], caplog: pytest.LogCaptureFixture
+) -> None:
+    async def fail() -> None:
+        await asyncio.sleep(60)
+        raise KeyError("socket")
+
+    storage, transport = MemoryStorage(), MemoryNetwork().transport()
+    setattr(storage if method == "close" else transport, method, fail)
+    with pytest.raises(kind, match=f"{method} raised KeyError"):
+        async with member(storage=storage, transport=transport):
+            pass
+    assert f"{method} has not returned" in caplog.text

@@ -235,3 +235,14 @@ async def test_three_processes_keep_the_votes_and_outlast_all_pages(mix: str) ->
 async def test_the_votes_go_to_those_that_are_likely_to_return(mix: str, voters: str) -> None:
     async with running(mix, pause=1) as cluster:
         assert cluster.voters == voters
+
+
+async def test_a_page_stands_in_for_a_volatile_process_that_stays_away() -> None:
+    async with running("VVVll", pause=1) as cluster:
+        process = cluster.devices[2]
+        await cluster.kill(process)
+        await asyncio.sleep(SETTLE_DELAY)
+        assert (cluster.voters, cluster.status.fault_tolerance) == ("VVl", 1)
+        await cluster.start(process)
+        await asyncio.sleep(SETTLE_DELAY)
+        assert cluster.voters == "VVV"

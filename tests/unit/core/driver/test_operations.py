@@ -169,7 +169,7 @@ def test_a_failed_transfer_says_why() -> None:
     busy = Client().transfer("c", "a")
     busy.reply(1, TRY_AGAIN, "another transfer runs")
     busy.expect_error(OperationRefused, "another transfer runs")
-    Client().transfer("c", "a").expect_error(OutcomeUnknown, "a is still the leader")
+    Client().transfer("c", "a").expect_error(OutcomeUnknown, "no member has taken over from a")
     Client().transfer("c", None).expect_error(NoLeader)
 
 

@@ -4,13 +4,14 @@ import asyncio
 import os
 import socket
 from collections.abc import Awaitable, Callable
+from math import inf
 from typing import Final, TypeVar
 
 from wraft.coordination._claims import Lock, Queue
 from wraft.coordination._errors import Conflict, LockLost
 from wraft.coordination._lease import Connection
 from wraft.coordination._state import MAX_DELETED, Coordination, Entry, Holder
-from wraft.core import NoLeader, OutcomeUnknown, Overloaded, RaftError
+from wraft.core import InvalidConfig, NoLeader, OutcomeUnknown, Overloaded, RaftError
 
 T = TypeVar("T")
 
@@ -30,6 +31,11 @@ class Cluster:
     """
 
     def __init__(self, connection: Connection, *, ttl: float = 10.0) -> None:
+        if not hasattr(connection, "propose"):
+            given = type(connection).__name__
+            raise InvalidConfig(f"connection is a {given}, but must be a Client or `member.node`")
+        if not (type(ttl) in (int, float) and 0 < ttl < inf):
+            raise InvalidConfig(f"ttl is {ttl!r}, but must be above 0 seconds")
         self._connection = connection
         self._ttl = ttl
 

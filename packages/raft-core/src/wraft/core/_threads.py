@@ -70,8 +70,9 @@ def running_loop() -> asyncio.AbstractEventLoop:
         ) from None
 
 
-def wrong_thread(part: str, callback: str) -> str:
+def wrong_thread(callback: str) -> str:
     """Describe the mistake of a storage or a transport that calls back from another thread."""
+    part = "storage" if callback == "done" else "transport"
     return (
         f"the {part} called {callback} from another thread than the event loop's: use "
         f"loop.call_soon_threadsafe({callback}, ...)"

@@ -25,31 +25,30 @@ class ActivityLog:
 
     def __init__(self, raft: Raft) -> None:
         self._raft = raft
-        self._role = raft.role
+        self._role = self._current_role()
         self._term = raft.term
         self._leader = raft.leader
-        self._members = _members_of(raft.configuration)
+        self._members = _members_of(Configuration())
         self._is_too_volatile = False
 
     def log_step(self, inputs: Sequence[Input], out: Output) -> None:
         """Call this after each step that is not routine."""
         if _log.isEnabledFor(logging.DEBUG):
             self._log_votes(inputs, out)
-        self._log_role()
         self._log_members()
+        self._log_role()
         if self._raft.config.is_volatile and _log.isEnabledFor(logging.INFO):
             self._log_volatility()
 
     def _log_role(self) -> None:
         raft = self._raft
-        role, term, leader = raft.role, raft.term, raft.leader
+        role, term, leader = self._current_role(), raft.term, raft.leader
         is_new_role = role is not self._role or term != self._term
         is_new_leader = leader != self._leader or (leader is not None and term != self._term)
         self._role, self._term, self._leader = role, term, leader
         if is_new_role and role is not Role.LEADER:
-            name = "learner" if role is Role.FOLLOWER and not self._is_voter() else role.value
-            text = f"is a {name.replace('_', '-')} in term {term_text(term)}"
-            self._info(text, event="RoleChanged", role=name, term=term)
+            text = f"is a {role.value.replace('_', '-')} in term {term_text(term)}"
+            self._info(text, event="RoleChanged", role=role.value, term=term)
         if is_new_leader:
             others = f"follows the leader {leader}" if leader else "has no leader"
             text = f"{'is the leader' if role is Role.LEADER else others} in term {term_text(term)}"
@@ -108,6 +107,10 @@ class ActivityLog:
         for send in out.sends:
             if isinstance(send.message, RequestVote):
                 self._debug(f"(log at {own}) asks {', '.join(send.to)} for {_ballot(send.message)}")
+
+    def _current_role(self) -> Role:
+        role = self._raft.role
+        return Role.LEARNER if role is Role.FOLLOWER and not self._is_voter() else role
 
     def _is_voter(self) -> bool:
         return self._raft.node_id in self._raft.configuration.all_voters

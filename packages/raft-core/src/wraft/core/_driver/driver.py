@@ -23,7 +23,6 @@ import logging
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from math import inf
-from threading import get_ident
 from typing import Any, Final, get_args
 
 from msgspec.structs import replace
@@ -67,7 +66,6 @@ from wraft.core._driver.rollback_cost import RollbackCost
 from wraft.core._driver.timer_queue import TimerQueue
 from wraft.core._journal.writer import JournalWriter, LoadedStorage
 from wraft.core._state_machine import StateMachine, decode_session_commands
-from wraft.core._threads import wrong_thread
 from wraft.core._types import (
     MAX_METADATA_BYTES,
     Entry,
@@ -141,16 +139,17 @@ class Driver:
         ``raft`` may have changed
     :param on_datagram, on_needed_peers: see ``Peers``
     :param keep_corrupt: see ``Node``
-    :param on_other_thread: called instead of handling a callback that the storage or the transport
-        has made from another thread. It must pass the error to ``halt`` in this one
+    :param current_thread: identifies the calling thread
+    :param on_other_thread: gets the name of a callback that the storage or the transport has called
+        from another thread, and that the driver has therefore ignored
     """
 
     # For speed, as in ``RaftState``.
     __slots__ = (
-        "_activity", "_applier", "_inbox", "_log_clock", "_now", "_on_other_thread", "_pumped",
-        "_pumping", "_thread", "_timers", "audit", "clock", "corruption", "deadline", "error",
-        "error_type", "health", "is_routine", "journal", "machine", "peers", "quota", "raft",
-        "requests",
+        "_activity", "_applier", "_current_thread", "_inbox", "_log_clock", "_now",
+        "_on_other_thread", "_pumped", "_pumping", "_thread", "_timers", "audit", "clock",
+        "corruption", "deadline", "error", "error_type", "health", "is_routine", "journal",
+        "machine", "peers", "quota", "raft", "requests",
     )  # fmt: skip
 
     def __init__(
@@ -170,7 +169,8 @@ class Driver:
         on_datagram: OnDatagram = lambda _sender, _data: None,
         on_needed_peers: Callable[[NeededPeers], None] | None = None,
         keep_corrupt: Callable[[CorruptState], None] = lambda _state: None,
-        on_other_thread: Callable[[RaftError], None] = lambda _error: None,
+        current_thread: Callable[[], int] = lambda: 0,
+        on_other_thread: Callable[[str], None] = lambda _callback: None,
         advice: Advice = Advice(),  # noqa: B008 - it is frozen
     ) -> None:
         self.deadline = inf
@@ -185,7 +185,8 @@ class Driver:
         self._inbox: list[Input] = []
         self._pumping = False
         self._pumped = pumped
-        self._thread = get_ident()
+        self._current_thread = current_thread
+        self._thread = current_thread()
         self._on_other_thread = on_other_thread
         self._now = 0.0
         """The time of the current step. Reading the clock costs as much as adding a proposal."""
@@ -469,13 +470,14 @@ class Driver:
         """
         if self.error is not None:
             return
-        if get_ident() != self._thread:
-            self._on_other_thread(TransportFailed(wrong_thread("transport", "deliver")))
+        if self._current_thread() != self._thread:
+            self._on_other_thread("deliver")
             return
         try:
             header = self.peers.headers.accepted.get(peer)
             if header is None or not payload.startswith(header):
                 self.is_routine = False
+                self._check_delivery(peer, payload)
                 if (header := self.peers.headers.check(peer, payload)) is None:
                     self._pump()
                     return
@@ -485,7 +487,7 @@ class Driver:
         except (MalformedMessage, UnsupportedVersion) as error:
             self._drop(peer, error)
             return
-        except WrongApp as error:
+        except (WrongApp, TransportFailed) as error:
             _log.error("member %s stops: %s", self.raft.node_id, error)
             self.halt(error)
             return
@@ -499,12 +501,28 @@ class Driver:
             self._inbox.append(Received(peer, message))
             self._pump()
 
+    def _check_delivery(self, peer: object, payload: object) -> None:
+        """Diagnose a faulty transport. Only a peer's first message and odd ones get here."""
+        if not (isinstance(peer, str) and isinstance(payload, bytes | bytearray)):
+            types = f"{type(peer).__name__}, {type(payload).__name__}"
+            raise TransportFailed(f"the transport called deliver({types}), not deliver(str, bytes)")
+        if peer == self.raft.node_id:
+            raise MalformedMessage("the transport names this member itself as the sender")
+
     def peers_changed(self, peers: Iterable[NodeId]) -> None:
         """Handle a new set of connected peers."""
-        if get_ident() != self._thread:
-            self._on_other_thread(TransportFailed(wrong_thread("transport", "peers_changed")))
+        if self._current_thread() != self._thread:
+            self._on_other_thread("peers_changed")
+            return
+        connected: frozenset[object] = frozenset(peers)
+        if all(isinstance(peer, str) for peer in connected):
+            self.put(PeersChanged(frozenset(map(str, connected)) - {self.raft.node_id}))
         else:
-            self.put(PeersChanged(frozenset(peers) - {self.raft.node_id}))
+            error = TransportFailed(
+                "the transport called peers_changed with an id that is not a str"
+            )
+            _log.error("member %s stops: %s", self.raft.node_id, error)
+            self.halt(error)
 
     def _on_driver_message(self, peer: NodeId, message: DriverMessage) -> None:
         """Handle a message that the algorithm never sees."""
@@ -806,8 +824,8 @@ class Driver:
     def _on_written(self, write: Write | Checkpoint | None, error: Exception | None) -> None:
         if self.error is not None:
             return
-        if get_ident() != self._thread:
-            self._on_other_thread(StorageFailed(wrong_thread("storage", "done")))
+        if self._current_thread() != self._thread:
+            self._on_other_thread("done")
             return
         if error is not None:
             _log.error("member %s stops: a write was refused: %s", self.raft.node_id, error)

@@ -199,7 +199,7 @@ def _timeout_error(item: _Pending) -> RaftError:
     if item.change is None:
         if item.leader_before is None:
             return NoLeader("no leader was found in time: there was no leadership to transfer")
-        reason = item.reason or f"{item.leader_before} is still the leader"
+        reason = item.reason or f"no member has taken over from {item.leader_before}"
         if item.unanswered:
             return OutcomeUnknown(f"{reason}, but the transfer may still happen")
         return OperationRefused(reason)

@@ -6,7 +6,7 @@ from copy import copy
 from wraft.core._config import MAX_PENDING, Advice
 from wraft.core._consensus.effects import Input
 from wraft.core._consensus.extensions.amnesia import known_recovering
-from wraft.core._consensus.membership.bootstrap import awaits_voters
+from wraft.core._consensus.membership.bootstrap import awaits_voters, peers_in_cluster
 from wraft.core._consensus.raft import Raft
 from wraft.core._driver.durable_queue import DurableQueue
 from wraft.core._driver.operations import Operations
@@ -114,34 +114,37 @@ class Requests:
         if awaits_voters(raft):
             return "this cluster rejects commands until more members vote"
         if not configuration.members:
-            unconnected = "" if raft.connected else ", and is connected to no other member"
-            return (
-                f"this member is in no cluster yet{unconnected}: it waits until a leader adds it. "
-                f"If there is no cluster, start it once, with {self._advice.bootstrap}"
-            )
+            return self._why_in_no_cluster()
         if raft.pending_writes.is_stalled(raft.now, raft.config.election_timeout):
-            return "this member's storage has not finished a write: it has not called done"
+            return "this member's storage has not finished a write yet"
         # A member of a large cluster needs no connection to each voter, only to the leader.
-        if raft.leader in raft.connected:
-            return None
-        for voters in filter(None, (configuration.voters, configuration.outgoing)):
-            if cause := _why_no_majority(raft, voters):
-                return cause
-        return None
+        return None if raft.leader in raft.connected else _why_no_leader(raft)
+
+    def _why_in_no_cluster(self) -> str:
+        if others := peers_in_cluster(self._raft):
+            return f"this member is in no cluster yet: it waits for the leader of {others[0]}"
+        unconnected = "" if self._raft.connected else ", and is connected to no other member"
+        return (
+            f"this member is in no cluster yet{unconnected}: it waits until a leader adds it. If "
+            f"there is no cluster, start it once, with {self._advice.bootstrap}"
+        )
 
 
-def _why_no_majority(raft: Raft, voters: Sequence[NodeId]) -> str | None:
-    majority = len(voters) // 2 + 1
-    missing = sorted(set(voters) - raft.connected - {raft.node_id})
-    recovering = sorted(known_recovering(raft).intersection(voters).difference(missing))
-    if len(voters) - len(missing) - len(recovering) >= majority:
-        return None
-    if len(voters) == 1:
+def _why_no_leader(raft: Raft) -> str | None:
+    configuration = raft.configuration
+    missing = configuration.all_voters - raft.connected - {raft.node_id}
+    recovering = known_recovering(raft).intersection(configuration.all_voters) - missing
+    if len(configuration.all_voters) == 1 and (missing or recovering):
         state = "not connected" if missing else "recovering from a crash: force a recovery"
-        return f"the only voter, {voters[0]}, is {state}"
-    causes = [
-        f"{', '.join(members)} {'is' if len(members) == 1 else 'are'} {state}"
+        return f"the only voter, {configuration.voters[0]}, is {state}"
+    causes = " and ".join(
+        f"{', '.join(sorted(members))} {'is' if len(members) == 1 else 'are'} {state}"
         for members, state in ((missing, "not connected"), (recovering, "recovering from a crash"))
         if members
-    ]
-    return f"{majority} of the {len(voters)} voters are needed, but {' and '.join(causes)}"
+    )
+    if raft.node_id in configuration.all_voters or configuration.keepers:
+        for voters in filter(None, (configuration.voters, configuration.outgoing)):
+            majority = len(voters) // 2 + 1
+            if len(set(voters) - missing - recovering) < majority:
+                return f"{majority} of the {len(voters)} voters are needed, but {causes}"
+    return f"this member hears from no leader, and {causes}" if causes and not raft.leader else None

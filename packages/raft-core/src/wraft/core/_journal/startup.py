@@ -250,7 +250,7 @@ async def _wait_for(method: str, write: Callable[[Done], object]) -> None:
             written.set_result(error)
 
     def done(error: Exception | None) -> None:
-        finish(error if get_ident() == thread else InvalidConfig(wrong_thread("storage", "done")))
+        finish(error if get_ident() == thread else InvalidConfig(wrong_thread("done")))
 
     # Once the storage has discarded the callback, waiting would never end.
     finalize(done, finish, InvalidConfig(f"the storage's {method} never called done"))
@@ -264,6 +264,7 @@ async def _wait_for(method: str, write: Callable[[Done], object]) -> None:
         raise InvalidConfig(not_plain("storage", method))
     # The simulator has no event loop, and its storage answers immediately.
     refusal = written.result() if written.done() else await asyncio.wrap_future(written)
+    check_type("the argument of done", refusal, Exception | None, "None or an exception")
     if isinstance(refusal, InvalidConfig):
         raise refusal
     if refusal is not None:

@@ -6,7 +6,7 @@ the storage fills up and a restart has more entries to replay.
 
 from collections.abc import Callable
 from math import ceil
-from typing import Final, Protocol, TypeAlias
+from typing import Final, Protocol, TypeAlias, TypeVar
 from zlib import crc32
 
 from wraft.core._config import SNAPSHOT_BYTES, TRAILING_BYTES, Config
@@ -19,6 +19,8 @@ from wraft.core._values import Digest
 from wraft.core._wire.records import DigestRecord, Incarnation, encode_record
 from wraft.core.errors import StorageFailed
 from wraft.core.interfaces import BoundedStorage
+
+T = TypeVar("T")
 
 Done: TypeAlias = Callable[[Exception | None], None]
 
@@ -199,7 +201,7 @@ class Compaction:
             return machine.unstorable or f"the state cannot be saved: {error!r}"
         # The checkpoint also contains the latest entries.
         size = len(data) + min(self._record_bytes, TRAILING_BYTES) + _CHECK_INTERVAL
-        if self._storage is not None and not self._storage.can_store_checkpoint(size):
+        if self._storage is not None and not _ask(self._storage.can_store_checkpoint, size):
             return f"the storage has no space for a snapshot of {len(data)} bytes"
         return data
 
@@ -207,9 +209,17 @@ class Compaction:
         """Whether space is running low. The next checkpoint must fit next to the old journal."""
         if self._record_bytes - self._checked_at >= _CHECK_INTERVAL:
             self._checked_at = self._record_bytes
-            free = storage.free_space()
+            free = _ask(storage.free_space)
             needed = max(2 * self._checkpoint_bytes, SNAPSHOT_BYTES)
             self._is_short_of_space = free is not None and free < needed
         return self._is_short_of_space and grown >= max(
             _CHECK_INTERVAL, self._checkpoint_bytes // 4
         )
+
+
+def _ask(method: Callable[..., T], *arguments: object) -> T:
+    """Call a method of a ``BoundedStorage``."""
+    try:
+        return method(*arguments)
+    except Exception as error:
+        raise StorageFailed(f"the storage cannot report its free space: {error!r}") from error

@@ -2,6 +2,7 @@
 
 import logging
 from collections.abc import Callable
+from inspect import iscoroutinefunction
 from typing import Any, Generic, ParamSpec
 
 from wraft.core._checks import check_type
@@ -10,6 +11,7 @@ from wraft.core._consensus.extensions.releases import outdated_members
 from wraft.core._driver.driver import Driver
 from wraft.core._state_machine import Observers
 from wraft.core._types import Index, NodeId
+from wraft.core.errors import InvalidConfig
 from wraft.core.events import Changes, Event
 from wraft.core.status import Status, status_of_member
 
@@ -147,9 +149,11 @@ class Callbacks(Generic[Arguments]):
     def add(self, callback: Callable[Arguments, None]) -> Callable[[], None]:
         """Add a callback, and return a function that removes it.
 
-        :raises InvalidConfig: ``callback`` is not callable
+        :raises InvalidConfig: ``callback`` is not a plain function
         """
         check_type("callback", callback, Callable, "a function")
+        if iscoroutinefunction(callback):
+            raise InvalidConfig("callback is async, but must be a plain function")
         self._callbacks.append(callback)
 
         def remove() -> None:

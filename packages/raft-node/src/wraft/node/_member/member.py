@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, Final, Generic, Self
 from msgspec.structs import asdict, replace
 
 from wraft.core import Config, Environment, InvalidConfig, Node, NodeId, Status, Storage, Transport
-from wraft.core.errors import InvalidState, Removed
+from wraft.core.errors import InvalidState, Removed, Stopped
 from wraft.core.host import Advice
 from wraft.core.interfaces import S_co
 from wraft.core.memory import MemoryStorage
@@ -311,6 +311,8 @@ class Member(Generic[S_co]):
         """
         check_type("alone", alone, bool, "True or False")
         check_number("timeout", timeout)
+        if not hasattr(self, "node"):
+            raise Stopped("this member is not started: use it in an async with block")
         return await bootstrap_cluster(
             self.node, self.transport, kind_of(self._keys[0]), alone=alone, by=by, seconds=timeout
         )

@@ -60,7 +60,13 @@ def next_configuration(
     # A learner that has just disconnected must not become a voter: its vote may be needed soon.
     # One that cannot apply the log could not lead.
     ready = raft.connected.intersection(caught_up) - outdated_members(raft)
-    ranking = Ranking(raft)
+    disconnected = configuration.all_voters - raft.connected - {raft.node_id}
+    lost = [
+        voter
+        for voter in disconnected
+        if _is_silent(raft, leadership, voter, config.replacement_timeout)
+    ]
+    ranking = Ranking(raft, lost)
     volatile = frozenset(filter(ranking.is_volatile, ready))
     if not ranking.admits_volatile:
         ready -= volatile
@@ -69,12 +75,6 @@ def next_configuration(
         ready = frozenset(learner for learner in ready if ranking.priority_of(learner) >= STABLE)
         if changed := _next_without_transient(raft, leadership, ranking, ready, target_size):
             return changed
-    disconnected = configuration.all_voters - raft.connected - {raft.node_id}
-    lost = [
-        voter
-        for voter in disconnected
-        if _is_silent(raft, leadership, voter, config.replacement_timeout)
-    ]
     gone = [
         voter for voter in disconnected if voter in lost or _has_left(configuration, ranking, voter)
     ]

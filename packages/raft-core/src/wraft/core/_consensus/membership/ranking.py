@@ -10,7 +10,7 @@ must not hold votes that members with a storage could keep. Hence:
   enough of them to survive a restart.
 """
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from math import inf
 from typing import Final
 
@@ -25,9 +25,13 @@ _FAULT_TOLERANT_SIZE: Final = 3
 
 
 class Ranking:
-    """The effective priorities of the members, as this member sees them during one step."""
+    """The effective priorities of the members, as this member sees them during one step.
 
-    def __init__(self, raft: RaftState) -> None:
+    :param lost: the voters that have been gone for ``Config.replacement_timeout``. Until then, a
+        volatile voter's successor is expected
+    """
+
+    def __init__(self, raft: RaftState, lost: Collection[NodeId] = ()) -> None:
         configuration = raft.configuration
         self._since = raft.connected_since
         self._headers = {**raft.headers, raft.node_id: own_header(raft)}
@@ -35,18 +39,18 @@ class Ranking:
         promotable = learners.difference(configuration.chosen, outdated_members(raft))
         voters = self._headers.keys() & configuration.voters
         stable = [
-            header
+            member
             for member, header in self._headers.items()
             if header.voter_priority >= STABLE and (member in voters or member in promotable)
         ]
         are_mostly_volatile = 2 * sum(map(self.is_volatile, voters)) > len(voters)
-        self.admits_volatile = are_mostly_volatile and all(header.is_volatile for header in stable)
+        self.admits_volatile = are_mostly_volatile and all(map(self.is_volatile, stable))
         """Whether a volatile member may become a voter."""
         self.min_volatile = min(
             configuration.target_size or raft.config.target_size, _FAULT_TOLERANT_SIZE
         )
         """How many volatile members it takes to be trusted with all the votes."""
-        self._has_enough_volatile = len(stable) >= self.min_volatile
+        self._has_enough_volatile = len(set(stable).difference(lost)) >= self.min_volatile
 
     def priority_of(self, member: NodeId) -> int:
         """Return a member's effective ``Config.voter_priority``."""
