@@ -17,7 +17,7 @@ from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.core import CommandFailed, NoLeader, Overloaded, Stopped, TooLarge
 from wraft.core._state_machine.sessions import MAX_CLIENTS
-from wraft.core.errors import StateFailed
+from wraft.core.errors import InvalidConfig, StateFailed
 from wraft.core.memory import MemoryStorage
 from wraft.node import ALL_RIGHTS, Client, ClientRejected, Member, NotConnected
 from wraft.node._client.client import connector
@@ -220,7 +220,7 @@ async def test_a_wrong_argument_fails_only_its_own_call() -> None:
             client.propose(Store.add("n")),
         ]
         results: list[Any] = await asyncio.gather(*calls, return_exceptions=True)
-        assert [type(result) for result in results] == [TypeError, TypeError, int]
+        assert [type(result) for result in results] == [InvalidConfig, InvalidConfig, int]
 
 
 async def test_after_its_end_a_client_is_stopped() -> None:
