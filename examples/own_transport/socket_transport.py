@@ -9,6 +9,7 @@ import tempfile
 from collections.abc import Callable
 from contextlib import AsyncExitStack, suppress
 from pathlib import Path
+from weakref import WeakSet
 
 from msgspec import Struct
 
@@ -24,6 +25,7 @@ class SocketTransport:
     def __init__(self, folder: str) -> None:
         self._folder = Path(folder)
         self._writers: dict[str, asyncio.StreamWriter] = {}
+        self._connections: WeakSet[asyncio.StreamWriter] = WeakSet()  # also those in a handshake
         self._tasks: list[asyncio.Task[None]] = []
         self._server: asyncio.Server | None = None
 
@@ -42,19 +44,22 @@ class SocketTransport:
         while True:
             for path in self._folder.iterdir():
                 if path.name < self._node_id and path.name not in self._writers:
-                    try:
+                    try:  # This never waits for the peer. Over TCP, dial in a task with a timeout.
                         reader, writer = await asyncio.open_unix_connection(path)
                     except OSError:
                         continue  # the member is not running
+                    self._connections.add(writer)
                     writer.write(self._node_id.encode() + b"\n")
                     serving = self._serve(path.name, reader, writer)
                     self._tasks.append(asyncio.create_task(serving))
             await asyncio.sleep(0.05)
 
     async def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        self._connections.add(writer)
         peer = b""
-        with suppress(OSError):
-            peer = await reader.readline()
+        if self._server is not None:
+            with suppress(OSError):
+                peer = await reader.readline()
         if peer and self._server is not None:
             await self._serve(peer.decode().strip(), reader, writer)
         else:  # One side has stopped in the meantime.
@@ -90,12 +95,15 @@ class SocketTransport:
         self._peers_changed = lambda *_: None
         for task in self._tasks:
             task.cancel()
-        for writer in self._writers.values():
+        for writer in self._connections:
             writer.transport.abort()  # `close` would wait until the peer has read everything.
         self._writers = {}
-        if self._server is not None:
-            self._server.close()
-            self._server = None
+        server, self._server = self._server, None
+        if server is not None:
+            # asyncio leaks a connection that it is accepting just as the server closes.
+            asyncio.get_running_loop().remove_reader(server.sockets[0])
+            await asyncio.sleep(0)
+            server.close()
         await asyncio.gather(*self._tasks, return_exceptions=True)
 
 

@@ -314,6 +314,22 @@ class CallsBackAfterStop(Wrapper):
         await super().stop()
 
 
+class CompletesHandshakeAfterStop(Wrapper):
+    """Reports a new peer after a handshake of a few turns, which ``stop`` does not cancel."""
+
+    known: frozenset[str] = frozenset()
+
+    def on_peers(self, peers: frozenset[str]) -> None:
+        self.shake_hands(5 if peers - self.known else 0)
+        self.known = peers
+
+    def shake_hands(self, turns: int) -> None:
+        if turns:
+            asyncio.get_running_loop().call_soon(self.shake_hands, turns - 1)
+        else:
+            self.pass_peers(self._network.peers(self.own))
+
+
 class StopsOnce(Wrapper):
     async def stop(self) -> None:
         if self.own and self._node_id is None:
@@ -372,6 +388,81 @@ class DialsOnce(SocketTransport):
         else:
             self.known.add(peer)
             await super()._serve(peer, reader, writer)
+
+
+class RemovesReplacement(SocketTransport):
+    """Forgets a peer when any connection to it ends, even one that was replaced."""
+
+    async def _serve(
+        self, peer: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+    ) -> None:
+        await super()._serve(peer, reader, writer)
+        if replacement := self._writers.pop(peer, None):
+            self._peers_changed(frozenset(self._writers))
+            try:
+                await asyncio.shield(replacement.wait_closed())
+            finally:
+                replacement.transport.abort()
+
+
+class KeepsPartialPayload(SocketTransport):
+    """Continues an incomplete payload with the bytes of the peer's next connection."""
+
+    def __init__(self, folder: str) -> None:
+        super().__init__(folder)
+        self.buffers: dict[str, bytearray] = {}
+
+    async def _serve(
+        self, peer: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+    ) -> None:
+        buffer = self.buffers.setdefault(peer, bytearray())
+
+        async def read_exactly(size: int) -> bytes:
+            """Keep the length in the buffer until its payload is complete."""
+            start = 0 if size == 4 else 4
+            while len(buffer) < start + size:
+                if not (data := await reader.read(65_536)):
+                    raise ConnectionResetError
+                buffer.extend(data)
+            data = bytes(buffer[start : start + size])
+            if start:
+                del buffer[: start + size]
+            return data
+
+        vars(reader)["readexactly"] = read_exactly
+        await super()._serve(peer, reader, writer)
+
+
+class SharesSendBuffer(SocketTransport):
+    def send(self, peer: str, payload: bytes) -> bool:
+        sizes = [writer.transport.get_write_buffer_size() for writer in self._writers.values()]
+        return sum(sizes) <= 4 * self.max_payload and super().send(peer, payload)
+
+
+class DialsInTurn(SocketTransport):
+    """Waits without a timeout for each peer's answer before it dials the next one."""
+
+    async def _connect(self) -> None:
+        while True:
+            for path in sorted(self._folder.iterdir()):
+                if path.name < self._node_id and path.name not in self._writers:
+                    with suppress(OSError):
+                        await self.dial(path.name)
+            await asyncio.sleep(0.05)
+
+    async def dial(self, peer: str) -> None:
+        reader, writer = await asyncio.open_unix_connection(self._folder / peer)
+        writer.write(self._node_id.encode() + b"\n")
+        try:
+            await reader.readline()
+        except BaseException:
+            writer.close()
+            raise
+        self._tasks.append(asyncio.create_task(self._serve(peer, reader, writer)))
+
+    async def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        writer.write(b"welcome\n")
+        await super()._accept(reader, writer)
 
 
 class ReadsLengthOnce(SocketTransport):

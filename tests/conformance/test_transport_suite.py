@@ -50,6 +50,7 @@ BROKEN: dict[str, tuple[type[MemoryTransport], ...]] = {
     "the_send_buffer_is_reused": (broken.NeverFreesBuffer,),
     "a_callback_can_send": (broken.RefusesInsideDeliver,),
     "no_callback_is_called_after_stop": (broken.CallsBackAfterStop,),
+    "no_callback_is_called_after_a_stop_during_a_handshake": (broken.CompletesHandshakeAfterStop,),
     "stop_can_be_repeated": (broken.StopsOnce,),
     "a_transport_can_be_stopped_without_a_start": (broken.StopsOnlyAfterStart,),
     "a_stopped_transport_sends_nothing": (broken.SendsAfterStop,),
@@ -63,6 +64,12 @@ ON_THE_REAL_CLOCK = (broken.DeliversInThread, broken.SleepsInSend, broken.WaitsF
 
 BROKEN_SOCKETS: dict[str, dict[type[SocketTransport], str]] = {
     "a_lost_connection_is_replaced": {broken.DialsOnce: "The connections were cut"},
+    "closing_an_old_connection_does_not_affect_its_replacement": {
+        broken.RemovesReplacement: "no newer connection has replaced it"
+    },
+    "a_partly_received_payload_is_discarded": {broken.KeepsPartialPayload: "never sent that"},
+    "a_frozen_peer_does_not_block_sends_to_others": {broken.SharesSendBuffer: "own send buffer"},
+    "a_frozen_peer_does_not_keep_others_from_connecting": {broken.DialsInTurn: "Dial peers"},
     "a_stream_can_arrive_in_small_pieces": {broken.ReadsLengthOnce: "never sent that"},
     "send_to_a_member_that_does_not_read_neither_blocks_nor_piles_up": {
         broken.BuffersWithoutLimit: "has no limit",

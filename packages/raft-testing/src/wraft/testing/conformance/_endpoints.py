@@ -21,6 +21,7 @@ import anyio.lowlevel
 from wraft.core import NodeId
 from wraft.core.interfaces import FencingTransport, Transport
 from wraft.testing.conformance._calls import interrupted_after, returned, shut_down
+from wraft.testing.conformance._sockets import owned_by
 from wraft.testing.conformance._waiting import until
 
 _FIRST_RETRY = 0.02
@@ -72,13 +73,16 @@ class Endpoint:
 
     async def connect(self) -> None:
         timeout = self._network.timeout
-        with interrupted_after(2 * timeout, "start"):
+        with interrupted_after(2 * timeout, "start"), owned_by(self.transport):
             starting = self.transport.start(self.node_id, self._deliver, self._peers_changed)
             await returned(starting, "start, which must not wait for peers,", timeout)
 
     async def stop(self) -> None:
-        await shut_down(self.transport, self.transport.stop, self._network.timeout)
-        self._is_stopped = True
+        async def stop() -> None:
+            await self.transport.stop()
+            self._is_stopped = True  # `shut_down` returns a few event loop iterations later.
+
+        await shut_down(self.transport, stop, self._network.timeout)
 
     # --- send -------------------------------------------------------------------------------------
 
@@ -242,6 +246,16 @@ class Endpoints:
 
     def check(self) -> None:
         assert not self.faults, self.faults[0]
+
+    @contextmanager
+    def suspecting(self, cause: str) -> Iterator[None]:
+        """Add the likely cause to the message of any failure in this block."""
+        try:
+            yield
+            self.check()
+        except AssertionError as error:
+            self.faults.insert(0, f"{error}\n{cause}")  # The exit raises the first fault.
+            raise
 
     def add(self, node_id: NodeId = "") -> Endpoint:
         """Assign the next transport to a member, by default to a new one. Do not start it."""

@@ -16,14 +16,30 @@ from wraft.core.memory import MemoryStorage
 from wraft.testing.conformance._calls import expect_no_workers
 from wraft.testing.conformance._cluster import MEMBERS, STARTS, Cluster, observed
 from wraft.testing.conformance._endpoints import Endpoint, Endpoints
-from wraft.testing.conformance._sockets import connections, cut, open_sockets, shorten_reads
-from wraft.testing.conformance._waiting import settle, turns
+from wraft.testing.conformance._sockets import (
+    connections,
+    cut,
+    frozen,
+    held_open,
+    open_sockets,
+    shorten_reads,
+)
+from wraft.testing.conformance._waiting import settle, turns, until
 
 _MIN_PAYLOAD = 272 * 1024
 
 _FLOOD_COUNT = 20_000
 _FLOOD_BYTES = 16 * 1024
 """Together, these exceed any reasonable limit on the messages or bytes in a send buffer."""
+
+_FILL_COUNT = 256
+"""How many large payloads may be needed to fill the buffers of a transport and of the kernel."""
+
+_HANDSHAKE_TURNS = 20
+"""More event loop iterations than it takes to connect and begin a handshake on one machine."""
+
+_REDIAL_WAIT = 1.0
+"""Seconds to wait for a connection that a correct transport may also make much later."""
 
 _RECONNECT = "A transport must keep trying to connect, and replace an old connection to a peer."
 
@@ -145,6 +161,105 @@ class TransportConformance:
                     await anyio.lowlevel.checkpoint()
                 await settle()
                 await network.exchange(endpoints, f"The connections were cut. {_RECONNECT}")
+
+    async def test_closing_an_old_connection_does_not_affect_its_replacement(self) -> None:
+        """A member that is not the one to dial may reconnect only after the old one has closed."""
+        async with await self._network(5) as network:
+            unrelated = open_sockets()
+            survivor, *others = await network.start(*(digit * 16 for digit in "213"))
+            with network.suspecting(
+                "Members restarted while their old connections were open. When a connection "
+                "ends, remove the peer only if no newer connection has replaced it."
+            ):
+                with held_open(connections(open_sockets() - unrelated)):
+                    for stopped in others:
+                        await stopped.stop()
+                    successors = [network.add(stopped.node_id) for stopped in others]
+                    for successor in successors:
+                        await successor.start()
+                    with anyio.move_on_after(_REDIAL_WAIT):
+                        await until(
+                            lambda: all(survivor.node_id in end.peers for end in successors),
+                            "",
+                            2 * _REDIAL_WAIT,
+                        )
+                    await settle()
+                await settle()
+                await network.exchange([survivor, *successors])
+
+    async def test_a_partly_received_payload_is_discarded(self) -> None:
+        """A sender with a full buffer is cut off, and later restarted."""
+        async with await self._network(3) as network:
+            unrelated = open_sockets()
+            receiver, sender = await network.start("", "")
+            rng = Random(2014)
+            with network.suspecting(
+                "A connection ended in the middle of a payload. Discard what was partly sent or "
+                "received: such a buffer belongs to the connection, not to the peer."
+            ):
+                for is_restart in False, True:
+                    established = connections(open_sockets() - unrelated)
+                    _fill(sender, receiver, rng.randbytes(_MIN_PAYLOAD - 1))
+                    await anyio.lowlevel.checkpoint()
+                    if is_restart:
+                        await sender.stop()
+                        await network.connected([receiver])
+                        sender = network.add(sender.node_id)
+                        await sender.start()
+                    else:
+                        for connection in established:
+                            cut(connection)
+                        await settle()
+                    await network.connected([receiver, sender], _RECONNECT)
+                    await sender.send_until_received(receiver, rng.randbytes(_MIN_PAYLOAD))
+
+    # --- a frozen peer ----------------------------------------------------------------------------
+
+    async def test_a_frozen_peer_does_not_block_sends_to_others(self) -> None:
+        async with await self._network(3) as network:
+            unrelated = open_sockets()
+            sender, healthy, suspended = await network.start()
+            await network.exchange([sender, healthy, suspended])
+            rng = Random(2014)
+            sockets = open_sockets() - unrelated
+            with (
+                frozen(suspended.transport, sockets),
+                network.suspecting(
+                    f"{suspended.node_id} had stopped reading, which must not hinder the others. "
+                    "Give each peer its own send buffer, with its own limit."
+                ),
+            ):
+                payload = rng.randbytes(_MIN_PAYLOAD)
+                for _ in range(10 if sockets else 0):  # The kernel's buffers grow for a while.
+                    await anyio.sleep(0.02)
+                    if not _fill(sender, suspended, payload):
+                        break
+                await sender.send_until_received(healthy, rng.randbytes(_MIN_PAYLOAD))
+                await healthy.send_until_received(sender, b"reply")
+
+    async def test_a_frozen_peer_does_not_keep_others_from_connecting(self) -> None:
+        """Its id is the median, so that in any order it is dialled before some healthy member."""
+        async with await self._network(5) as network:
+            unrelated = open_sockets()
+            first, suspended = await network.start("1" * 16, "3" * 16)
+            healthy = [first, *(network.add(digit * 16) for digit in "245")]
+            pairs = list(permutations(healthy, 2))
+            with (
+                frozen(suspended.transport, open_sockets() - unrelated),
+                network.suspecting(
+                    f"{suspended.node_id} had stopped answering, which must not hinder the others. "
+                    "Dial peers concurrently, and give each handshake a timeout."
+                ),
+            ):
+                for endpoint in healthy[1:]:
+                    await endpoint.start()
+                await until(
+                    lambda: all(peer.node_id in endpoint.peers for endpoint, peer in pairs),
+                    "healthy members did not connect to each other",
+                    self.timeout,
+                )
+                for sender, receiver in pairs:
+                    await sender.send_until_received(receiver, b"healthy")
 
     # --- payloads ---------------------------------------------------------------------------------
 
@@ -291,6 +406,25 @@ class TransportConformance:
             await network.connected([first])
             await settle()
 
+    async def test_no_callback_is_called_after_a_stop_during_a_handshake(self) -> None:
+        """Members stop in each event loop iteration after a peer's start, and after their own."""
+        async with await self._network(2 + 3 * _HANDSHAKE_TURNS) as network:
+            low, high = "1" * 16, "2" * 16  # The order of the ids often decides who dials.
+            _, resident = await network.start("3" * 16, low)
+            with network.suspecting(
+                "Members were stopped while they were connecting. Does stop also end the "
+                "connections, dialled or accepted, whose handshake is not complete?"
+            ):
+                for delay in range(_HANDSHAKE_TURNS):
+                    for node_id in high, low:
+                        newcomer = network.add(node_id)
+                        await _start_and_stop(newcomer, resident, delay)
+                        resident = newcomer
+                    newcomer = network.add(high)
+                    await _start_and_stop(newcomer, newcomer, delay)
+                    network.check()
+                await settle()
+
     async def test_stop_can_be_repeated(self) -> None:
         async with await self._network(3) as network:
             first, second = await network.start("", "")
@@ -356,6 +490,20 @@ def _send_to_all(endpoints: Sequence[Endpoint], payload: bytes) -> None:
 def _greet(endpoint: Endpoint, peers: frozenset[NodeId]) -> None:
     for peer in peers:
         endpoint.send(peer, b"hello")
+
+
+async def _start_and_stop(starting: Endpoint, stopping: Endpoint, delay: int) -> None:
+    """Start one member, and stop one ``delay`` event loop iterations later."""
+    await starting.start()
+    for _ in range(delay):
+        await anyio.lowlevel.checkpoint()
+    await stopping.stop()
+    await turns()
+
+
+def _fill(sender: Endpoint, receiver: Endpoint, payload: bytes) -> bool:
+    """Repeat a payload until the send buffer is full, and return whether it became full."""
+    return not all(sender.send(receiver.node_id, payload) for _ in range(_FILL_COUNT))
 
 
 def _flood(sender: Endpoint, receiver: Endpoint) -> int:
