@@ -34,6 +34,11 @@ class Transport(Protocol):
     """Carries messages between members. It may drop, delay, duplicate or reorder them.
 
     A message arrives whole or not at all. Members that lose their connection must reconnect.
+    A slow or frozen peer must not hinder the others, so peers must not share the limit of a send
+    buffer or wait for each other's handshakes.
+
+    ``TransportConformance`` checks this by cutting and stalling the ``socket.socket`` objects that
+    a transport opens. It cannot reach the connections of a C library, uvloop or a browser.
 
     A transport that runs where the member may leave at any time, such as in a browser window, sets
     the attribute ``is_transient = True``. See ``Config.voter_priority``.
