@@ -14,6 +14,7 @@ one, and continue only if the journal still ends with the block that this window
 """
 
 import asyncio
+from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
@@ -113,6 +114,8 @@ class IndexedDbStorage:
         self._records: list[bytes] = []
         self._dones: list[Done] = []
         self._running: _Write | None = None
+        self._refused: deque[Done] = deque()
+        """The callbacks that `_fail` has yet to call."""
         self._reconnecting: asyncio.Task[None] | None = None
         self._idle: asyncio.Event | None = None
 
@@ -168,7 +171,7 @@ class IndexedDbStorage:
         if not isinstance(record, bytes):
             raise _not_bytes(record)
         if self._failure is not None:
-            done(self._failure)
+            self._reject(done)
             return
         self._records.append(record)
         self._dones.append(done)
@@ -179,7 +182,7 @@ class IndexedDbStorage:
         if not isinstance(record, bytes):
             raise _not_bytes(record)
         if self._failure is not None:
-            done(self._failure)
+            self._reject(done)
             return
         # It replaces the waiting records, so they need not be written.
         self._checkpoint = record
@@ -295,9 +298,18 @@ class IndexedDbStorage:
         self._checkpoint = None
         self._records = []
         self._dones = []
-        call_each(refused, error)
+        self._refused += refused
+        while self._refused:
+            call_each([self._refused.popleft()], error)
         if self._idle is not None:
             self._idle.set()
+
+    def _reject(self, done: Done) -> None:
+        """Fail a new write. If it comes from a callback in `_fail`, it waits for the other ones."""
+        if self._refused:
+            self._refused.append(done)
+        else:
+            done(self._failure)
 
     def _on_closed(self, error: StorageError) -> None:
         if self._connection is None:

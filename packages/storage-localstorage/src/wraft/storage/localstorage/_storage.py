@@ -240,11 +240,14 @@ class LocalStorage:
         self._journal.shut_down(marker if is_clean else None, error)
 
     def _enqueue(self, kind: _Kind, record: bytes, done: Done) -> None:
-        if self._journal.error is not None:
+        if self._journal.error is None:
+            self._waiting.append(_Write(kind, record, done))
+            self._sync_next()
+        elif self._waiting:
+            # It fails after the earlier writes. As a plain record, it never reaches the disk.
+            self._waiting.append(_Write(_Kind.RECORD, record, done))
+        else:
             done(self._journal.error)
-            return
-        self._waiting.append(_Write(kind, record, done))
-        self._sync_next()
 
     def _sync_next(self) -> None:
         """Send the first waiting record, a synced one, to the disk."""
@@ -279,8 +282,8 @@ class LocalStorage:
     def _fail(self, error: Exception) -> None:
         """Reject all writes, because nothing can be synced any more."""
         self._shut_down(error)
-        refused, self._waiting = self._waiting, deque()
-        call_each([write.done for write in refused], error)
+        while self._waiting:
+            call_each([self._waiting.popleft().done], error)
         if self._idle is not None:
             self._idle.set()
 
