@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Callable
+from functools import partial
 from itertools import takewhile
 from threading import Thread
 
@@ -9,6 +10,18 @@ from wraft.core.interfaces import Journal
 from wraft.core.memory import MemoryStorage
 
 Done = Callable[[Exception | None], None]
+
+
+def damage(storage: MemoryStorage, record: bytes) -> None:
+    """Replace the last byte of a record or of the checkpoint with a question mark."""
+    if record == storage.stored_checkpoint:
+        storage.stored_checkpoint = record[:-1] + b"?"
+    else:
+        storage.records[storage.records.index(record)] = record[:-1] + b"?"
+
+
+def _call_soon(done: Done, error: Exception | None) -> None:
+    asyncio.get_running_loop().call_soon(done, error)
 
 
 class SlowStorage(MemoryStorage):
@@ -110,6 +123,32 @@ class StopsAtDamagedRecord(MemoryStorage):
         journal = await super().load()
         intact = takewhile(lambda record: not record.endswith(b"?"), journal.records)
         return Journal(list(intact), journal.checkpoint)
+
+
+class SkipsDamagedCheckpoint(MemoryStorage):
+    async def load(self) -> Journal:
+        journal = await super().load()
+        return Journal(journal.records) if (journal.checkpoint or b"").endswith(b"?") else journal
+
+
+class VerifiesOnlyRecords(MemoryStorage):
+    async def load(self) -> Journal:
+        if any(record.endswith(b"?") for record in self.records):
+            raise OSError("a record has a wrong checksum")
+        return await super().load()
+
+
+class RequeuesWhenBatchIsFull(SlowStorage):
+    """Moves the record that exceeds a batch of 16 MiB to the back of the queue."""
+
+    batch_size = 0
+
+    def later(self, call: Callable[[bytes, Done], None], record: bytes, done: Done) -> None:
+        self.batch_size += len(record)
+        if self.batch_size > 16 * 2**20:
+            self.batch_size = 0
+            call = partial(super().later, call)
+        super().later(call, record, done)
 
 
 class DropsEqualRecords(MemoryStorage):
@@ -233,6 +272,16 @@ class CallsDoneAfterClose(SlowStorage):
     def later(self, call: Callable[[bytes, Done], None], record: bytes, done: Done) -> None:
         asyncio.get_running_loop().call_soon(done, None)
         self.records.append(record)
+
+
+class LeavesCallbacksScheduled(MemoryStorage):
+    """Stores immediately, and does not wait for its callbacks in ``close``."""
+
+    def append(self, record: bytes, done: Done, *, sync: bool = False) -> None:
+        super().append(record, partial(_call_soon, done))
+
+    def checkpoint(self, record: bytes, done: Done) -> None:
+        super().checkpoint(record, partial(_call_soon, done))
 
 
 # --- crashes --------------------------------------------------------------------------------------
@@ -413,6 +462,28 @@ class KeepsPartOfRefusedBatch(MemoryStorage):
             super().append(record, answers.append)
         for _, done in batch:
             done(answers[-1])
+
+
+class StoresQueuedRecordsAfterRefusal(SlowStorage):
+    """Checks for an earlier error when a record is queued, but not when it is stored."""
+
+    def later(self, call: Callable[[bytes, Done], None], record: bytes, done: Done) -> None:
+        error = self._error
+
+        def store(record: bytes, done: Done) -> None:
+            first, self._error = self._error, error
+            call(record, done)
+            self._error = first or self._error
+
+        super().later(store, record, done)
+
+
+class RejectsBeforeEarlierCallbacks(SlowStorage):
+    def later(self, call: Callable[[bytes, Done], None], record: bytes, done: Done) -> None:
+        if self._error is None:
+            super().later(call, record, done)
+        else:
+            done(self._error)
 
 
 class NeverFitsCheckpoint(BoundedStorage):

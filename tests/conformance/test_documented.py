@@ -40,7 +40,7 @@ def test_the_code_in_the_document_runs(tmp_path: Path) -> None:
     assert code is not None
     passed, skipped = run(code[1], tmp_path)
     assert passed > 40
-    assert skipped == 5, "four tests need another process, and one needs the hook damage"
+    assert skipped == 6, "four tests need another process, and two need the hook damage"
 
 
 def test_the_document_lists_all_hooks() -> None:

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+from tests.conformance import broken_storages
 from wraft.core.interfaces import Storage, Transport
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.testing.conformance import StorageConformance, TransportConformance
@@ -24,7 +25,7 @@ class TestMemoryStorage(StorageConformance):
         self.storage.quota = None
 
     async def damage(self, record: bytes) -> None:
-        self.storage.records[self.storage.records.index(record)] = record[:-1] + b"?"
+        broken_storages.damage(self.storage, record)
 
 
 class TestTearingMemoryStorage(TestMemoryStorage):

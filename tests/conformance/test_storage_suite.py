@@ -27,8 +27,13 @@ BROKEN: dict[str, tuple[type[MemoryStorage], ...]] = {
         broken.DeletesOnePage,
     ),
     "megabytes_can_be_stored": (broken.HasSmallMap,),
+    "a_backlog_of_large_records_stays_in_order": (broken.RequeuesWhenBatchIsFull,),
     "writes_can_arrive_at_any_moment": (broken.ForgetsWritesDuringCommit,),
     "a_damaged_record_is_not_skipped": (broken.StopsAtDamagedRecord,),
+    "a_damaged_checkpoint_is_treated_like_a_damaged_record": (
+        broken.SkipsDamagedCheckpoint,
+        broken.VerifiesOnlyRecords,
+    ),
     "done_is_called_once_per_write_and_in_order": (
         broken.AwaitsAppend,
         broken.AnswersSyncedRecordsFirst,
@@ -56,6 +61,10 @@ BROKEN: dict[str, tuple[type[MemoryStorage], ...]] = {
         broken.AppendsAfterRefusal,
     ),
     "refused_records_are_not_stored": (broken.KeepsPartOfRefusedBatch,),
+    "writes_that_arrive_during_a_refusal_are_refused_in_order": (
+        broken.StoresQueuedRecordsAfterRefusal,
+        broken.RejectsBeforeEarlierCallbacks,
+    ),
     "a_refused_checkpoint_changes_nothing": (
         broken.AppendsAfterRefusedCheckpoint,
         broken.RemovesRecordsBeforeRefusedCheckpoint,
@@ -70,7 +79,7 @@ BROKEN: dict[str, tuple[type[MemoryStorage], ...]] = {
     "a_clean_shutdown_is_recognized": (broken.AlwaysReportsCrash,),
     "close_can_be_repeated": (broken.ClosesOnce,),
     "a_storage_can_be_closed_without_a_load": (broken.ClosesOnlyAfterLoad,),
-    "done_is_not_called_after_close": (broken.CallsDoneAfterClose,),
+    "done_is_not_called_after_close": (broken.CallsDoneAfterClose, broken.LeavesCallbacksScheduled),
     "writes_after_close_are_refused": (broken.WritesAfterClose,),
     "close_ends_all_tasks_and_threads": (broken.LeavesTaskRunning,),
     "a_member_of_a_cluster_keeps_its_data": (broken.HasLittleEndianKeys, broken.LoadsOnePage),
@@ -116,7 +125,7 @@ def suite_of(storage: type[MemoryStorage]) -> type[StorageConformance]:
             self.storage.quota = None
 
         async def damage(self, record: bytes) -> None:
-            self.storage.records[self.storage.records.index(record)] = record[:-1] + b"?"
+            broken.damage(self.storage, record)
 
     class TearingSuite(Suite):
         async def tear(self) -> None:
@@ -156,6 +165,24 @@ async def test_a_correct_database_passes(test: str, tmp_path: Path) -> None:
     suite = files.FileSuite()
     suite.kind, suite.path = files.Database, tmp_path / "journal"
     await getattr(suite, f"test_{test}")()
+
+
+@pytest.mark.parametrize(
+    "storage, cause",
+    [
+        (broken.RequeuesWhenBatchIsFull, "when a batch is full"),
+        (broken.SkipsDamagedCheckpoint, "skipped a damaged checkpoint"),
+        (broken.VerifiesOnlyRecords, "checksum of the checkpoint"),
+        (broken.StoresQueuedRecordsAfterRefusal, "already queued"),
+        (broken.RejectsBeforeEarlierCallbacks, "earlier callbacks are pending"),
+        (broken.LeavesCallbacksScheduled, "already scheduled"),
+        (broken.IgnoresRecordsAfterCheckpoint, "Does a checkpoint remove records"),
+        (broken.Reorders, "continue from the highest key"),
+    ],
+)
+async def test_a_failure_names_its_likely_cause(storage: type[MemoryStorage], cause: str) -> None:
+    (test,) = (test for test, storages in BROKEN.items() if storage in storages)
+    assert cause in str(await failure(suite_of(storage), test))
 
 
 @BOTH_TIERS

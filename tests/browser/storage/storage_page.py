@@ -90,6 +90,8 @@ class IndexedDbSuite(Suite):
     async def test_megabytes_can_be_stored(self) -> None:
         raise SkipTest("the quota is small, but Chromium always reports 10 GiB of free space")
 
+    test_a_backlog_of_large_records_stays_in_order = test_megabytes_can_be_stored
+
 
 class LocalSuite(Suite, LossyStorageConformance):
     """The journal in local storage, and its synced records in IndexedDB too."""

@@ -183,7 +183,11 @@ class Storage(Protocol):
     """
 
     async def load(self) -> Journal:
-        """Return everything stored. Raise an exception with a clear message if it is damaged."""
+        """Return everything stored. Raise an exception with a clear message if it is damaged.
+
+        A storage without checksums may return damaged bytes as they are, because the member
+        verifies them. One that verifies its records must verify its checkpoint too.
+        """
         ...
 
     def append(
@@ -194,7 +198,8 @@ class Storage(Protocol):
         Call ``done(None)`` once the record is durable, either before returning or later on the
         event loop's thread. Callbacks must run in the order of the calls. If the record cannot be
         stored, call ``done(error)``, store no part of it, and reject all later records and
-        checkpoints, because a journal must have no gaps. Earlier records must stay intact.
+        checkpoints, because a journal must have no gaps. This includes those that are already
+        queued, and a rejection must wait for earlier callbacks. Earlier records must stay intact.
 
         :param sync: the record contains a new term, vote or configuration. A lossy storage must
             make it durable before it calls ``done``
@@ -214,7 +219,8 @@ class Storage(Protocol):
         """Release all resources. No ``done`` of an earlier write may be called afterwards.
 
         This must be idempotent, and must work without ``load``. A program may call it while the
-        member is still running, so reject later records with ``done(error)``.
+        member is still running, so reject later records with ``done(error)``. Once ``close`` has
+        been called, such a rejection need not wait for the callbacks of earlier writes.
         """
         ...
 

@@ -14,6 +14,9 @@ from wraft.testing.conformance._waiting import settle, turns, until
 
 Done = Callable[[Exception | None], None]
 
+_NUMBERING = "After a restart or a checkpoint, does the numbering continue from the highest key?"
+_WIPED = "Does a checkpoint remove records that follow it in the same batch?"
+
 
 class Hooks(Protocol):
     """The part of ``StorageConformance`` that gives access to a medium."""
@@ -62,6 +65,8 @@ class Medium:
         self._may_be_locked = may_be_locked
         self._storages: list[Storage] = []
         self._closing = False
+        self._closed_writes = 0
+        """How many writes preceded a ``close`` that has returned."""
 
     async def __aenter__(self) -> Self:
         try:
@@ -96,6 +101,7 @@ class Medium:
     async def start(self) -> Journal:
         await self.open()
         self.writes, self.answers, self._closing = [], [], False
+        self._closed_writes = 0
         timeout = self._suite.timeout
         with interrupted_after(2 * timeout, "load"):
             journal = await returned(self.storage.load(), "load", timeout)
@@ -123,9 +129,18 @@ class Medium:
             await settle()
         await self.start()
 
-    async def close(self) -> None:
-        self._closing = True
-        await shut_down(self.storage, self.storage.close, self._suite.timeout)
+    async def close(self, last_writes: Sequence[Write] = ()) -> None:
+        """Close the storage, in the same turn of the event loop as ``last_writes``."""
+
+        async def close() -> None:
+            for write in last_writes:
+                self.write(write)
+            self._closing, count = True, len(self.writes)
+            await self.storage.close()
+            # In this task, because callbacks that are already scheduled run before the caller.
+            self._closed_writes = count
+
+        await shut_down(self.storage, close, self._suite.timeout)
 
     async def restart(self) -> Journal:
         await self.close()
@@ -140,6 +155,7 @@ class Medium:
     async def verify(self) -> None:
         """Restart, and check that no acknowledged write is lost and nothing else has changed."""
         await self.close()
+        self._check_faults()
         before, writes, acknowledged = self.journal, self.writes, self.acknowledged
         expect_prefix(await self.start(), before, writes, acknowledged)
 
@@ -192,10 +208,20 @@ class Medium:
                 self._faults.append(f"done was called more than once for write {number}")
             elif not isinstance(error, Exception | None):
                 self._faults.append(f"done got {error!r} instead of None or an exception")
+            elif answers is self.answers and number < self._closed_writes:
+                self._faults.append(
+                    "done was called after close had returned: wait for the writes in flight and "
+                    "for callbacks that are already scheduled on the event loop, or discard them"
+                )
             elif number != len(answers) and not (self._closing and error):
+                cause = (
+                    "Is a write rejected immediately while earlier callbacks are pending?"
+                    if error
+                    else "Does a write lose its place in the queue, as when a batch is full?"
+                )
                 self._faults.append(
                     f"done was called for write {number} before write {len(answers)}, "
-                    "but must be called for all writes, in their order"
+                    f"but must be called for all writes, in their order. {cause}"
                 )
             is_answered = True
             answers.append(error)
@@ -271,9 +297,12 @@ def expect_prefix(
             f"checkpoint {_shorten(journal.checkpoint)}. Records must be stored whole and in "
             "order, and a checkpoint must replace them in one transaction or rename"
         )
-    assert matches[-1] >= acknowledged, (
-        f"{acknowledged} writes were acknowledged, but only {matches[-1]} are left. Is done "
-        "called before the commit or flush, or does load return only a part?"
+    left = matches[-1]
+    cause = "Is done called before the commit or flush, or does load return only a part?"
+    if any(write.is_checkpoint for write in writes[:left]):
+        cause += f" {_WIPED}"
+    assert left >= acknowledged, (
+        f"{acknowledged} writes were acknowledged, but only {left} are left. {cause}"
     )
 
 
@@ -282,15 +311,17 @@ def _difference(journal: Journal, records: Sequence[bytes], checkpoint: bytes | 
     if journal.checkpoint != checkpoint:
         return f"the checkpoint is {_shorten(journal.checkpoint)} instead of {_shorten(checkpoint)}"
     if len(found) != len(records):
-        cause = (
-            "Does load return only one page, or are records overwritten?"
-            if len(found) < len(records)
-            else "Does a checkpoint leave old records behind, or is one stored twice?"
-        )
+        if len(found) > len(records):
+            cause = "Does a checkpoint leave old records behind, or is one stored twice?"
+        elif checkpoint is None:
+            cause = "Does load return only one page, or are records overwritten?"
+        else:
+            cause = f"{_WIPED} Does load return only one page? {_NUMBERING}"
         return f"{len(found)} records were loaded instead of {len(records)}. {cause}"
     for number, (loaded, written) in enumerate(zip(found, records, strict=True)):
         if loaded != written:
-            cause = "Do the keys sort like numbers?" if loaded in records else "It was changed."
+            is_moved = loaded in records
+            cause = f"Do keys sort like numbers? {_NUMBERING}" if is_moved else "It was changed."
             return (
                 f"record {number} of {len(records)} is {_shorten(loaded)} instead of "
                 f"{_shorten(written)}. {cause}"

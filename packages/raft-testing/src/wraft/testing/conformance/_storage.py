@@ -1,12 +1,13 @@
 """Conformance tests for ``Storage``, including storages that lose records in a crash."""
 
+import re
 import secrets
 import tempfile
 import time
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from itertools import product
+from itertools import cycle, islice, product
 from pathlib import Path
 from random import Random
 from unittest import SkipTest
@@ -32,7 +33,7 @@ _SMALL_MEDIUM = 32 * _MIB
 
 _ACCEPTED_AFTER_REFUSAL = (
     "a write was accepted after a refused one, which leaves a gap: keep the first error, and "
-    "refuse all later writes with it"
+    "refuse all later writes with it, including those that are already queued"
 )
 
 
@@ -84,7 +85,11 @@ class StorageConformance:
         """
 
     async def refuse_writes(self) -> None:
-        """Fill the medium, so that a record of 100,000 bytes does not fit."""
+        """Fill the medium, so that a record of 100,000 bytes does not fit.
+
+        This must affect the storage that is already open. Leave room for records of a few bytes if
+        you can, because only those can reveal a gap after a refused write.
+        """
         raise SkipTest("not tested with a full medium: override refuse_writes and accept_writes")
 
     async def accept_writes(self) -> None:
@@ -96,9 +101,10 @@ class StorageConformance:
         raise SkipTest("not tested with a torn record: override tear")
 
     async def damage(self, record: bytes) -> None:
-        """Change a byte of this record on the medium, as a failing disk does.
+        """Change a byte of the record or checkpoint with this content, as a failing disk does.
 
-        By default, the record is searched for in the temporary paths among the suite's attributes.
+        The storage is closed. By default, the content is searched for in the temporary paths among
+        the suite's attributes.
         """
         if not (places := _find(self, record)):
             raise SkipTest("not tested with a damaged record: override damage")
@@ -187,6 +193,19 @@ class StorageConformance:
                     await medium.stored()
                     await medium.verify()
 
+    async def test_a_backlog_of_large_records_stays_in_order(self) -> None:
+        """About 30 MB arrive in one turn of the event loop, which is more than one batch holds."""
+        rng = Random(2014)
+        async with Medium(self) as medium:
+            records, total = [], 0
+            for _ in range(120):
+                size = rng.choice([20, 30_000, 250_000, 750_000])
+                if _has_space(medium.storage, 4 * (total + size)):
+                    records.append(rng.randbytes(size))
+                    total += size
+            await medium.store(records)
+            expect(await medium.restart(), records)
+
     async def test_writes_can_arrive_at_any_moment(self) -> None:
         """A storage that batches gets appends and checkpoints while it writes earlier ones."""
         rng = Random(2014)
@@ -207,18 +226,46 @@ class StorageConformance:
         records = [secrets.token_hex(20).encode() for _ in range(5)]
         async with Medium(self) as medium:
             await medium.store(records)
-            await medium.close()
-            await self.damage(records[2])
-            try:
-                found = (await medium.start()).records
-            except AssertionError:
-                raise
-            except Exception as error:
-                if not str(error):
-                    raise AssertionError("the error of load has no message") from error
-            else:
+            if (journal := await self._load_damaged(medium, records[2])) is not None:
+                found = journal.records
                 assert found[-2:] == records[-2:], "load hid the records after a damaged one"
                 assert len(found) == len(records), "load skipped a damaged record: raise instead"
+
+    async def test_a_damaged_checkpoint_is_treated_like_a_damaged_record(self) -> None:
+        """Either the storage verifies both, or it leaves both to the member."""
+        checkpoint, *records = [secrets.token_hex(20).encode() for _ in range(6)]
+        async with Medium(self) as medium:
+            medium.checkpoint(b"old")
+            await medium.stored()
+            medium.checkpoint(checkpoint)
+            await medium.store(_records(3))
+            if (journal := await self._load_damaged(medium, checkpoint)) is None:
+                return
+            assert journal.checkpoint not in (None, b"", b"old"), (
+                "load skipped a damaged checkpoint, which loses all that it replaced: raise instead"
+            )
+            assert journal.records == _records(3), "load hid the records after a damaged checkpoint"
+            if journal.checkpoint == checkpoint:
+                raise SkipTest("the checkpoint is intact: override damage for checkpoints too")
+            medium.checkpoint(b"intact")
+            await medium.store(records)
+            assert await self._load_damaged(medium, records[2]) is not None, (
+                "load raises for a damaged record, but returned a damaged checkpoint: verify the "
+                "checksum of the checkpoint too"
+            )
+
+    async def _load_damaged(self, medium: Medium, record: bytes) -> Journal | None:
+        """Restart with a damaged record or checkpoint. Return None if the storage raises."""
+        await medium.close()
+        await self.damage(record)
+        try:
+            return await medium.start()
+        except AssertionError:
+            raise
+        except Exception as error:
+            if not str(error):
+                raise AssertionError("the error of load has no message") from error
+            return None
 
     async def test_a_damaged_length_is_not_taken_for_a_torn_record(self) -> None:
         """This damages each of the bytes before a record, if a temporary file contains it."""
@@ -384,6 +431,30 @@ class StorageConformance:
             assert stored == records[: len(stored)], _ACCEPTED_AFTER_REFUSAL
             expect(await medium.restart(), [*_records(6), *stored])
 
+    async def test_writes_that_arrive_during_a_refusal_are_refused_in_order(self) -> None:
+        """This is a race, so it is repeated. A slow storage gets fewer rounds."""
+        # A huge record takes longer to fail, and does not share its batch with later ones.
+        huge, large = _noise(9 * _MIB), _noise(LARGE)
+        failing = [
+            Write(large),
+            Write(huge),
+            Write(large, is_checkpoint=True),
+            Write(large, sync=True),
+        ]
+        async with Medium(self) as medium:
+            deadline = time.perf_counter() + self.timeout / 3  # real time, even on a virtual clock
+            for number, write in enumerate(islice(cycle(failing), 24)):
+                if number >= len(failing) and time.perf_counter() > deadline:
+                    break
+                await medium.store([b"round %d" % number])
+                await self.refuse_writes()
+                await _append_during(medium, write, busy_turns=number % 3 * 2)
+                errors = (await medium.answered())[1:]
+                assert errors[0] is not None, "a full medium has accepted a write"
+                assert None not in errors, _ACCEPTED_AFTER_REFUSAL
+                await self.accept_writes()
+                expect(await medium.restart(), [b"round %d" % past for past in range(number + 1)])
+
     async def test_a_refused_checkpoint_changes_nothing(self) -> None:
         async with Medium(self) as medium:
             medium.checkpoint(b"old")
@@ -508,17 +579,16 @@ class StorageConformance:
 
     async def test_done_is_not_called_after_close(self) -> None:
         async with Medium(self) as medium:
+            await medium.close([Write(record) for record in _records(5)])
+            await settle()
+            await medium.verify()
             for pauses in 0, 1, 3:
                 for number, record in enumerate(_records(50, str(pauses))):
                     medium.write(Write(record, is_checkpoint=number == 20 * pauses + 20))
                 for _ in range(pauses):
                     await anyio.lowlevel.checkpoint()
                 await medium.close()
-                count = len(medium.answers)
                 await settle()
-                assert len(medium.answers) == count, (
-                    "done was called after close: wait for the writes in flight, or discard them"
-                )
                 await medium.verify()
 
     async def test_writes_after_close_are_refused(self) -> None:
@@ -741,6 +811,23 @@ def _expect_synced(journal: Journal, record: bytes) -> None:
     )
 
 
+async def _append_during(medium: Medium, write: Write, busy_turns: int) -> None:
+    """Write, and append on each turn of the event loop until ``done``, and inside ``done``.
+
+    :param busy_turns: how many turns block the loop, so that a thread gets ahead of its callbacks
+    """
+    count = len(medium.answers)
+    medium.write(write, lambda _: medium.append(b"!"))
+    for turn in range(300):
+        medium.append(b"%d" % turn, sync=turn % 4 == 2)
+        if turn < busy_turns:
+            time.sleep(0.001)  # noqa: ASYNC251 - a member's loop is busy at times
+            medium.append(b"+")
+        if len(medium.answers) > count:
+            break
+        await anyio.lowlevel.checkpoint()
+
+
 def _has_space(storage: Storage, size: int) -> bool:
     free = storage.free_space() if isinstance(storage, BoundedStorage) else None
     return free is None or free >= size
@@ -756,9 +843,12 @@ def _temporary_files(suite: StorageConformance) -> Iterator[Path]:
 
 
 def _find(suite: StorageConformance, record: bytes) -> list[tuple[Path, int]]:
-    """Return the temporary files that contain a record, with its offset."""
-    offsets = {file: file.read_bytes().find(record) for file in _temporary_files(suite)}
-    return [(file, offset) for file, offset in offsets.items() if offset >= 0]
+    """Return the file and offset of each copy of a record. A database may keep outdated ones."""
+    return [
+        (file, match.start())
+        for file in set(_temporary_files(suite))
+        for match in re.finditer(re.escape(record), file.read_bytes())
+    ]
 
 
 def _flip_bit(file: Path, offset: int) -> None:
