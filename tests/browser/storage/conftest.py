@@ -14,8 +14,9 @@ from tests.browser.killable import KillableBrowser
 from tests.browser.site import Site
 
 HERE = Path(__file__).parent
-QUOTA = 10 * 1024 * 1024
-"""Bytes that a page can store: the smallest quota that Firefox allows."""
+QUOTA = 50 * 1024 * 1024
+"""Bytes that a page can store: little, so that filling it is quick, but enough for the
+write-ahead log that Firefox keeps during thousands of transactions."""
 
 
 class StorageBrowser(KillableBrowser):

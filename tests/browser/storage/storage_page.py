@@ -8,7 +8,7 @@ import traceback
 from contextlib import suppress
 from unittest import SkipTest
 
-from js import deleteFiller, fill, localStorage
+from js import deleteDatabases, deleteFiller, fill, localStorage
 
 from wraft.core import Journal
 from wraft.core.errors import StorageInUse
@@ -62,6 +62,8 @@ class Suite(StorageConformance):
 
     async def teardown(self) -> None:
         """Free the space that the test used."""
+        localStorage.clear()
+        await deleteDatabases()
 
 
 class IndexedDbSuite(Suite):
@@ -82,9 +84,6 @@ class IndexedDbSuite(Suite):
         await fill(FULL)
 
     async def accept_writes(self) -> None:
-        await deleteFiller()
-
-    async def teardown(self) -> None:
         await deleteFiller()
 
     async def test_megabytes_can_be_stored(self) -> None:
@@ -120,9 +119,6 @@ class LocalSuite(Suite, LossyStorageConformance):
         for key in [str(localStorage.key(index)) for index in range(localStorage.length)]:
             if key.startswith("filler"):
                 localStorage.removeItem(key)
-
-    async def teardown(self) -> None:
-        localStorage.clear()
 
     async def test_records_are_stored_while_the_memory_of_python_grows(self) -> None:
         records = [bytes(range(256)), b"\xff" * 70_000, b"more", b""]
