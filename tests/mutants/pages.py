@@ -29,7 +29,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "edited code applies the log",
         "test_edited_code_never_takes_over_the_data",
         "core/_state_machine/switching.py",
-        "raise MissingRelease(self.releases.explain_missing(release), release.number)",
+        "raise MissingRelease(message, release.number)",
         "return self.own",
     ),
     # Killed browsers, lost storage and other tabs

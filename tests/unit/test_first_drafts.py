@@ -2,18 +2,19 @@
 
 import pickle
 import re
+import sqlite3
 from collections import Counter, defaultdict, deque
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import IO, Any
+from typing import IO, Any, Generic, TypeVar
 from uuid import uuid4
 
 import pytest
 from msgspec import Struct, field
 
-from wraft.core import NEW_ID, Context, Node, Refused, command, query
-from wraft.core.errors import InvalidState
+from wraft.core import NEW_ID, Context, Node, Refused, command, is_call, query
+from wraft.core.errors import InvalidConfig, InvalidState
 from wraft.node import Member
 from wraft.testing import Replica, check_state
 from wraft.transport.common import new_key
@@ -191,6 +192,83 @@ def test_a_state_that_holds_a_file_is_refused(tmp_path: Path) -> None:
         pytest.raises(InvalidState, match="observe_applied"),
     ):
         Node(state)
+
+
+class Scores:
+    def __init__(self) -> None:
+        self.best: defaultdict[str, dict[str, int]] = defaultdict(dict)
+        self.places: list[Point] = []
+        self.db = sqlite3.connect(":memory:")
+
+    @command
+    def go(self) -> None: ...
+
+
+def test_a_plain_class_learns_in_one_round_what_its_fields_must_become() -> None:
+    scores = Scores()
+    error = error_of("Replica", scores)
+    scores.db.close()
+    for remedy in "class Scores(Struct)", "use a dict", "make Point a", "observe_applied":
+        assert remedy in error
+    assert "<" not in error, "a repr is not code"
+
+
+# --- generic States -------------------------------------------------------------------------------
+
+T = TypeVar("T")
+
+
+class Registry(Struct, Generic[T]):
+    entries: dict[str, T] = {}
+
+    @command
+    def put(self, key: str, value: T) -> T:
+        return self.entries.setdefault(key, value)
+
+    @query
+    def find(self, keys: list[str]) -> list[T | None]:
+        return [self.entries.get(key) for key in keys]
+
+
+class Item(Struct, frozen=True):
+    price: int
+
+
+class Items(Registry[Item]):
+    pass
+
+
+class Lists(Registry[list[T]]):
+    pass
+
+
+class ItemLists(Lists[Item]):
+    pass
+
+
+@pytest.mark.parametrize("kind, value", [(Items, Item(3)), (ItemLists, [Item(3)])])
+async def test_inherited_commands_and_queries_get_the_type_arguments(
+    kind: Any, value: object
+) -> None:
+    async with Node(kind()) as node:
+        assert await node.propose(kind.put("tea", value)) == value
+        assert await node.read(kind.find(["tea", "milk"])) == [value, None]
+        assert node.state.entries == {"tea": value}
+        with pytest.raises(TypeError, match="value"):
+            await node.propose(kind.put("milk", "no item"))
+
+
+async def test_an_observer_can_tell_commands_apart() -> None:
+    seen: list[tuple[bool, bool]] = []
+    async with Node(Notes()) as node:
+        node.observe_applied(
+            lambda call, _: seen.append((is_call(call, Notes.add), is_call(call, Notes.sign)))
+        )
+        await node.propose(Notes.add("milk"))
+    assert seen == [(True, False)]
+    assert is_call(Items.put("tea", Item(3)), Items.put)
+    with pytest.raises(InvalidConfig, match="must be a command"):
+        is_call(Notes.sign(), Notes.sign())  # type: ignore[arg-type]  # the slip
 
 
 # --- commands without a context -------------------------------------------------------------------

@@ -122,14 +122,44 @@ def test_three_windows_follow_the_code_and_keep_their_data(
     app.edit("page.py", "def view", "def view(")
     expect(alert).to_be_hidden()
 
-    # The stored command has a text, so it fits no longer.
-    app.edit("state.py", "Context, text: str", "Context, text: int")
+    # A stored item has a text, so it no longer fits.
+    app.edit("state.py", "    text: str", "    text: int")
     alert = error(first, "stored data does not fit the new code")
     expect(alert).to_contain_text("Expected `int`, got `str`")
     alert.get_by_role("button", name="Start with empty data").click()
     expect(first.get_by_placeholder("Something new")).to_be_visible()
     expect(last.get_by_placeholder("Something new")).to_be_visible()
     expect(alert).to_be_hidden()
+
+
+def test_the_windows_keep_their_data_when_a_command_changes(
+    context: BrowserContext, app: App
+) -> None:
+    page = context.new_page()
+    page.goto(app.url.replace("window0.wraft-web.localhost", "localhost"))
+    windows = [window(page, number) for number in range(3)]
+
+    def expect_everywhere(heading: str, *texts: str) -> None:
+        for frame in windows:
+            expect(frame.get_by_role("heading", name=heading)).to_be_visible()
+            expect(frame.get_by_role("listitem").filter(has_text="Remove")).to_contain_text(texts)
+
+    add(windows[0], "milk")
+    expect_everywhere("Groceries", "milk")
+
+    app.edit("state.py", "def add(", "def append(")
+    app.edit("page.py", "room.do.add,", "room.do.append,")
+    app.edit("page.py", 'h1("Groceries"', 'h1("Renamed"')
+    expect_everywhere("Renamed", "milk")
+    add(windows[1], "tea")
+    expect_everywhere("Renamed", "milk", "tea")
+
+    app.edit("state.py", "Context, text: str", "Context, count: int, text: str")
+    app.edit("page.py", "room.do.append,", "lambda text: room.do.append(1, text),")
+    app.edit("page.py", 'h1("Renamed"', 'h1("Counted"')
+    expect_everywhere("Counted", "milk", "tea")
+    add(windows[2], "rice")
+    expect_everywhere("Counted", "milk", "tea", "rice")
 
 
 @pytest.fixture

@@ -1,27 +1,27 @@
 """The checks name each mistake of a State at its first command, and let correct code pass."""
 
 import cProfile
+import datetime as dt
 import inspect
 import io
 import logging
-import os
-import random
+import os as os_module
+import random as random_module
 import runpy
-import secrets
+import secrets as secrets_module
 import sys
 import threading
-import time
-import uuid
+import time as time_module
+import uuid as uuid_module
 import zoneinfo
 from collections import defaultdict
 from contextlib import suppress
 from dataclasses import dataclass, field, make_dataclass
-from datetime import UTC, datetime, timedelta, timezone
+from datetime import UTC, timedelta, timezone
 from decimal import Decimal
 from functools import cache, cached_property
 from pathlib import Path
 from queue import SimpleQueue
-from time import time as imported_time
 from typing import Any, ClassVar
 
 import msgspec
@@ -34,6 +34,16 @@ from wraft.core._protection.determinism.repetition import check_migrate
 from wraft.core._state_checks import StateChecks
 from wraft.core.errors import CommandFailed, InvalidState, NondeterminismError, StateFailed
 from wraft.testing import Replica, check_state
+
+# An assignment hides a module from the check at the start, which leaves those at run time.
+os = os_module
+random = random_module
+secrets = secrets_module
+time = time_module
+uuid = uuid_module
+dates = dt
+datetime = dates.datetime
+imported_time = time.time
 
 NAMES = ["ann", "ben", "cem", "dan"]
 LOG: list[str] = []
@@ -81,7 +91,7 @@ class Game:
 
     @command
     def hour(self, context: Context) -> None:
-        self.number = datetime.fromtimestamp(context.now).hour  # noqa: DTZ006  (the mistake)
+        self.number = datetime.fromtimestamp(context.now).hour
 
     @command
     def local(self, context: Context) -> None:
@@ -239,7 +249,7 @@ def test_nondeterminism_is_reported_by_its_line(names: str, error: str) -> None:
         ("default", "runs on import and uses random numbers"),
         ("pair", "depends on the order of a set"),
         ("remember", "the class variable Game.played has changed"),
-        ("share", "Game.others is stored in two places"),
+        ("share", "is stored in two places, Game."),
         ("wrong_type", "breaks its annotation, so it cannot be stored: Expected `int`"),
         ("wrong_type", "$.points"),
         ("no_data", "a value in Game.order breaks its annotation"),

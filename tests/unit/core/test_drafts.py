@@ -168,7 +168,7 @@ async def test_a_command_that_cannot_be_replayed_after_a_crash_is_not_dropped(ed
 async def test_a_sole_member_converts_its_data_as_the_error_advises(edit: Edit) -> None:
     storage = MemoryStorage()
     await add(edit(), storage, 1, draft=False)
-    with pytest.raises(StateFailed, match="only one member, pass draft=True"):
+    with pytest.raises(StateFailed, match="#if-you-edited-first"):
         await add(edit(HUNDREDFOLD), storage, 1, draft=False)
     assert await add(edit(HUNDREDFOLD), storage, 1) == 101
     with pytest.raises(WrongApp, match="is a draft, but this member expects real data"):
@@ -338,10 +338,15 @@ class Board(Struct):
 async def test_a_bad_value_fails_the_command_that_stored_it() -> None:
     async with Node(Board()) as node:
         await node.propose_many([Board.add("fine")] * 200)
-        with pytest.raises(CommandFailed, match=r"add was rolled back.* Expected `str`.*title"):
+        with pytest.raises(
+            CommandFailed, match=r"add \(.*\) was rolled back.* Expected `str`.*title"
+        ):
             await node.propose(Board.add(None))
-        with pytest.raises(CommandFailed, match=r"share was rolled back.*Board\.index"):
+        with pytest.raises(CommandFailed, match=r"rolled back.* two places") as raised:
             await node.propose(Board.share())
+        line = Board.share.function.__code__.co_firstlineno
+        for part in f"share (test_drafts.py, line {line})", "Board.index", "Board.columns":
+            assert part in str(raised.value)
         assert node.state == Board({"todo": [Card("fine")] * 200})
         await node.admin.backup()
 

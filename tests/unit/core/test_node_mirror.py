@@ -183,7 +183,7 @@ async def test_a_state_that_holds_data_is_refused() -> None:
         alone(state)
 
 
-def test_a_state_that_cannot_be_copied_is_told_how_to_opt_out() -> None:
+def test_a_state_that_cannot_be_copied_is_led_to_an_observer() -> None:
     class Locked:
         def __init__(self) -> None:
             self.lock = Lock()
@@ -195,8 +195,9 @@ def test_a_state_that_cannot_be_copied_is_told_how_to_opt_out() -> None:
 
         def restore(self, data: bytes) -> None: ...
 
-    with pytest.raises(InvalidState, match="mirror = False"):
+    with pytest.raises(InvalidState, match="observe_applied") as raised:
         alone(Locked())
+    assert "mirror" not in str(raised.value)
     alone(type("Unmirrored", (Locked,), {"mirror": False})())
 
 

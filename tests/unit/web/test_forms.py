@@ -97,6 +97,29 @@ def test_a_form_fills_a_command_and_keeps_entries_that_do_not_fit() -> None:
     assert ann.text == "Split a 5.05 c 5.05"
 
 
+def test_a_select_gives_the_value_of_an_option_that_exists() -> None:
+    chosen: list[str] = []
+
+    def choose(size: str) -> None:
+        chosen.append(size)
+
+    options = [
+        h.option("Small", value="s"),
+        h.option("Medium", value="m", selected=True),
+        h.option("Large", value="l", disabled=True),
+    ]
+    select = h.select(options, name="size", aria_label="Size")
+    ann = window_of(lambda *_: h.form(select, h.button("Order"), on_submit=choose))
+    ann.click("Order")
+    for choice in "Small", "s":
+        ann.fill("Size", choice)
+        ann.click("Order")
+    assert chosen == ["m", "s", "s"]
+    for choice in "Huge", "Large":
+        with pytest.raises(LookupError, match="not an enabled option"):
+            ann.fill("Size", choice)
+
+
 def test_a_visit_refuses_a_command_that_is_too_large_for_a_page() -> None:
     ann = window_of(
         lambda _, room: h.input(

@@ -19,6 +19,10 @@ _BLANKS = (
 )
 
 
+class Changed(Refused):
+    """Somebody else has changed the item's title first."""
+
+
 class Todo(Struct, frozen=True):
     """An item. Its id is its key in `TodoState.todos`."""
 
@@ -49,7 +53,7 @@ class TodoState(Struct):
         if todo is None:
             raise Refused(DELETED)
         if old is not None and todo.title not in {old, title}:
-            raise Refused(CHANGED)
+            raise Changed(CHANGED)
         self.todos[id] = Todo(title, todo.completed)
 
     @command

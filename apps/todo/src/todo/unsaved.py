@@ -5,14 +5,10 @@ A refused text stays in its row, even across reloads, until the user resends or 
 
 from msgspec import Struct
 
-from todo.state import CHANGED, Todo, TodoState
-from wraft.core import CommandFailed, OutcomeUnknown, RaftError
+from todo.state import Changed, Todo, TodoState
+from wraft.core import CommandFailed, OutcomeUnknown, RaftError, is_call
 from wraft.web import Room
 from wraft.web.app import Change
-
-_ADD = type(TodoState.add("", ""))
-_REMOVE = type(TodoState.remove(""))
-_REMOVE_ALL = type(TodoState.remove_all({}))
 
 
 class Note(Struct, frozen=True):
@@ -42,9 +38,9 @@ def review(state: TodoState, room: Room[TodoState]) -> tuple[dict[str, Todo], di
             continue
         if title is not None and (change.error or id not in state.todos):
             texts[id] = title, change.error
-        elif title is not None or isinstance(change.command, _REMOVE):
+        elif title is not None or is_call(change.command, TodoState.remove):
             texts.pop(id, None)
-        elif type(change.command) is _REMOVE_ALL:
+        elif is_call(change.command, TodoState.remove_all):
             seen = getattr(change.command, "seen", {})
             texts = {id: text for id, text in texts.items() if id not in seen}
     if "" in waiting:  # a command for many items
@@ -54,8 +50,8 @@ def review(state: TodoState, room: Room[TodoState]) -> tuple[dict[str, Todo], di
     for id, (title, error) in texts.items():
         theirs = todos.get(id, Todo(""))
         todos[id] = Todo(title, theirs.completed)
-        conflict = isinstance(error, CommandFailed) and str(error) == CHANGED
-        message = f"{CHANGED} to “{theirs.title}”." if conflict else _describe(error)
+        conflict = isinstance(error, Changed)
+        message = f"{error} to “{theirs.title}”." if conflict else _describe(error)
         notes[id] = Note(id in waiting, message, id not in saved, conflict)
     return todos, notes
 
@@ -75,7 +71,7 @@ def forget(room: Room[TodoState], id: str) -> bool:
 
 def retry(room: Room[TodoState], id: str, title: str, old: str) -> None:
     """Send a text instead of the refused ones. It replaces `old`, or adds a missing item."""
-    is_new = any(isinstance(one.command, _ADD) for one in refused_changes(room, id))
+    is_new = any(is_call(change.command, TodoState.add) for change in refused_changes(room, id))
     forget(room, id)
     if id in room.optimistic_state.todos:
         room.do.retitle(id, title, old)

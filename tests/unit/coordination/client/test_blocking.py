@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Coroutine
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Self, TypeVar
 
 import pytest
@@ -12,6 +13,7 @@ from tests.unit.coordination.client.members import Proxy, member
 from tests.waiting import eventually
 from wraft.coordination import BlockingCluster, Cluster, Entry, Holder
 from wraft.core import Node
+from wraft.core.errors import InvalidUse
 
 pytestmark = pytest.mark.real_clock
 
@@ -50,10 +52,20 @@ async def test_locks_and_queues() -> None:
     await in_thread(program)
 
 
+async def test_a_thread_cannot_take_a_lock_that_it_holds() -> None:
+    def program(cluster: BlockingCluster) -> None:
+        with cluster.lock("backup") as lock:
+            with pytest.raises(InvalidUse, match="not reentrant"), cluster.lock("backup"):
+                pass
+            assert lock.is_held
+
+    await in_thread(program)
+
+
 async def test_threads_can_stop_waiting() -> None:
     def program(cluster: BlockingCluster) -> None:
-        with cluster.lock("backup"), pytest.raises(TimeoutError):
-            cluster.lock("backup", timeout=0.05).__enter__()
+        with cluster.lock("backup"), ThreadPoolExecutor() as pool, pytest.raises(TimeoutError):
+            pool.submit(cluster.lock("backup", timeout=0.05).__enter__).result()
         with cluster.lock("backup", timeout=0), pytest.raises(TimeoutError):
             cluster.lock("backup", timeout=0).__enter__()
         with cluster.lock("backup", timeout=30):

@@ -12,6 +12,7 @@ from tests.unit.coordination.client.members import Proxy, alone, member, name_of
 from tests.waiting import eventually
 from wraft.coordination import Cluster, Conflict, Holder, Lock, LockLost
 from wraft.core import Overloaded
+from wraft.core.errors import InvalidUse
 
 SOON = 0.5
 """The time of a lease that shall end."""
@@ -36,6 +37,17 @@ async def test_tasks_of_all_members_take_turns() -> None:
         assert tokens == sorted(set(tokens))
         assert len(tokens) == 9
         assert await programs[0].holder("lock") is None
+
+
+async def test_a_task_cannot_take_a_lock_that_it_holds() -> None:
+    async with member() as node:
+        cluster = Cluster(node)
+        async with cluster.lock("backup") as lock, cluster.lock("other"):
+            with pytest.raises(InvalidUse, match="not reentrant"):
+                await cluster.lock("backup").acquire()
+            assert lock.is_held
+        async with cluster.lock("backup") as again:
+            assert again.token > lock.token
 
 
 async def test_a_program_that_is_cut_off_loses_its_lock_and_learns_it() -> None:

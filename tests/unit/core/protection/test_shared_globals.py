@@ -1,5 +1,6 @@
 """A command that stores a global works or fails clearly, and reading a global is cheap."""
 
+import gc
 import sys
 from contextlib import suppress
 from dataclasses import dataclass
@@ -10,7 +11,7 @@ from typing import Any
 import pytest
 from msgspec import Struct
 
-from wraft.core import CommandFailed, Context, Refused, command
+from wraft.core import CommandFailed, Context, Node, Refused, command
 from wraft.core._protection import shared_globals as sharing
 from wraft.core.errors import InvalidState, NondeterminismError
 from wraft.testing import Replica, check_state
@@ -250,3 +251,28 @@ def test_a_list_in_the_class_is_refused() -> None:
 
     with pytest.raises(InvalidState, match=r"Cart.items belongs to the class"):
         Replica(Cart())
+
+
+ROW = [0]
+
+
+class Rows(Struct):
+    rows: list[list[int]] = []
+
+    @command
+    def append(self) -> list[int]:
+        self.rows.append(ROW)
+        if gc.isenabled():
+            gc.collect()  # as any allocation may
+        self.rows[-1].append(1)
+        return self.rows[-1]
+
+
+async def test_a_garbage_collection_does_not_hide_a_stored_global() -> None:
+    async with Node(Rows()) as node:
+        for _ in range(5):
+            garbage: list[object] = [ROW]
+            garbage.append(garbage)
+            del garbage
+            assert await node.propose(Rows.append()) == [0, 1]
+    assert (ROW, gc.isenabled()) == ([0], True)

@@ -100,7 +100,7 @@ def test_a_setting_is_refused(project: Project, top: str, body: str, name: str) 
         ("import os\nSERVER = os.getenv('SERVER')", "os.path.join('a', 'b')"),
         ("from .environ import LIMIT", "LIMIT"),
         ("", "'os.environ, importlib and __file__ are only words here'.split()"),
-        ("", "self.open(); open('sales.log', 'a')"),
+        ("", "self.open()"),
         ("def open(shop): ...", "open(self)"),
         ("import logging, os\nlog = logging.LoggerAdapter(None, {'at': os.getenv('HOST')})", "log"),
     ],

@@ -187,17 +187,16 @@ async def test_a_read_only_token_changes_nothing(members: Members) -> None:
             await client.read(Tickets.remaining)
 
 
-@pytest.mark.parametrize(
-    "how, message", [("modify", "modifies the State"), ("modify and fail", "raised KeyError")]
-)
+@pytest.mark.parametrize("how", ["modify", "modify and fail"])
 async def test_a_query_that_modifies_a_large_state_misleads_nobody(
-    members: Members, how: str, message: str
+    members: Members, how: str
 ) -> None:
     members.members[0].node._programs.own.mirror.due = inf  # type: ignore[union-attr]  # as if large
     async with client_of(members) as client:
-        for _ in range(10):
-            with pytest.raises(QueryFailed, match=message):
-                await client.read(Tickets.misbehave(how))
+        # Like `pop` with a missing key, most of these calls change nothing.
+        for argument in [how, "nothing", "nothing"] * 10:
+            with pytest.raises(QueryFailed, match="modifies the State"):
+                await client.read(Tickets.misbehave(argument))
             assert await client.read(Tickets.remaining) == 1000
 
 

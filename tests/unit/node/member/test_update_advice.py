@@ -12,6 +12,7 @@ from random import Random
 from typing import Any
 
 import pytest
+from anyio import run_process
 
 from tests.headless.processes import Result, wraft
 from tests.unit.core.releases import builds_in
@@ -88,6 +89,10 @@ class Project:
             del sys.modules[module]
         invalidate_caches()
         return import_module("generated_bank").Bank
+
+    def forget_copies(self) -> None:
+        """Leave the member without the code that it has run, like a plain `Node`."""
+        shutil.rmtree(self.data / "_releases")
 
     def run(self, command: str) -> Result:
         self.load()
@@ -281,8 +286,11 @@ async def test_an_edit_without_any_release_is_kept(
     project.edit(EUROS)
     await project.pay(19)
     project.edit(source)
+    if remedy != "--from":
+        project.forget_copies()
     advice = await project.error()
     assert remedy in advice
+    assert len(re.findall("--from|put that code back|deploy|draft", advice)) == 1
     if remedy == "--from":
         project.follow(advice, remedy)
     else:
@@ -301,6 +309,7 @@ async def test_the_old_code_is_recognized_after_only_its_edit_was_released(
     project.edit(EUROS)
     await project.pay(19)
     project.release(edit)
+    project.forget_copies()
     assert "put that code back" in await project.error()
     project.edit(EUROS)
     advice = await project.error()
@@ -356,6 +365,52 @@ def test_check_fails_until_the_code_is_released_and_writes_nothing(project: Proj
         project.follow(failed.error)
         assert project.run(f"wraft release {STATE} --check") == (0, "", "")
     assert project.run(f"wraft release {STATE} --check --amend").code == 2
+
+
+# --- branches and moves ---------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("deployed", [with_field(EUROS), CENTS], ids=["euros", "cents"])
+async def test_merged_branches_convert_the_data_exactly_once(
+    project: Project, deployed: str
+) -> None:
+    project.release(EUROS)
+    await project.pay(3)
+    project.release(with_field(EUROS) if deployed == CENTS else CENTS)
+    (other,) = project.releases.glob("r2_*")
+    on_its_branch = other.rename(project.folder / "branch")
+    project.release(deployed)
+    await project.pay(0)
+    on_its_branch.rename(other)
+    project.edit(with_field(CENTS))
+
+    for option in "", "--check":
+        refused = project.run(f"wraft release {STATE} {option}")
+        assert refused.code == 1
+        assert f"`--discard {other.name}`" in refused.error
+    result = project.run(f"wraft release {STATE} --discard {other.name}")
+    if deployed != CENTS:
+        assert "write `version < 3`" in result.error
+        project.release(with_field(CENTS).replace("< 2", "< 3"))
+    assert project.run(f"wraft release {STATE} --check").code == 0
+    assert await project.pay(0) == 300
+
+
+async def test_a_state_that_moves_into_a_package_takes_its_releases_along(project: Project) -> None:
+    project.release(EUROS)
+    await project.pay(3)
+    project.release(CENTS)
+    package = project.folder / "generated_bank"
+    package.mkdir()
+    (project.folder / "generated_bank.py").rename(package / "state.py")
+    (package / "__init__.py").write_text("from generated_bank.state import Bank")
+
+    command = "wraft release generated_bank.state:Bank"
+    assert project.run(f"{command} --check").code == 1
+    advice = project.run(command).error
+    await run_process(advice.partition("Move them too: ")[2])
+    assert project.run(command).code == 0
+    assert await project.pay(1) == 301
 
 
 # --- a rolling update -----------------------------------------------------------------------------

@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Callable, Coroutine
 from concurrent.futures import Future
+from threading import current_thread
 from types import TracebackType
 from typing import Any, Generic, TypeVar
 
@@ -30,6 +31,7 @@ class BlockingBlock(Generic[B]):
 
     def __enter__(self) -> B:
         """Acquire the resource, or raise `TimedOut` if that takes too long."""
+        self._block._thread = current_thread()  # noqa: SLF001 - not for users to set
         # A signal handler can raise anything here, during the call or just after it has finished.
         raised: Future[BaseException] = Future()
 

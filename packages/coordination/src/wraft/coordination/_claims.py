@@ -2,8 +2,10 @@
 
 import asyncio
 from abc import ABC, abstractmethod
+from threading import Thread
 from types import TracebackType
 from typing import ClassVar, Final, Self
+from weakref import WeakValueDictionary
 
 from wraft.coordination._errors import LockLost
 from wraft.coordination._lease import Connection, Lease
@@ -31,6 +33,8 @@ class Claim(ABC):
         self._wait = wait
         self._owner = owner
         self._is_acquiring = False
+        self._thread: Thread | None = None
+        """The thread that uses it through a blocking call, each of which has a new task."""
         self._lease: Lease | None = None
         self._block: asyncio.Timeout | None = None
         """Surrounds the `async with` block, and expires when the lease is lost."""
@@ -177,10 +181,25 @@ class Lock(Claim):
     """The fencing token, which is higher than that of every earlier holder."""
     _kind = "lock"
     _unavailable = "another program holds the lock"
+    _holder: object = None
+    """The task or thread that has acquired it."""
 
     async def acquire(self) -> int:
-        """Wait for the lock and return its token. No task is cancelled if it is lost later."""
+        """Wait for the lock and return its token. No task is cancelled if it is lost later.
+
+        :raises InvalidUse: this task already holds the lock, and would wait for itself
+        """
+        key = id(self._connection), self.name
+        holder, held = self._thread or asyncio.current_task(), _LATEST_LOCKS.get(key)
+        is_own = held is not None and held.is_held and held._holder is holder  # noqa: SLF001
+        if is_own and self._wait and held is not self:
+            raise InvalidUse(
+                f"this task or thread already holds the lock {self.name!r}, which is not "
+                "reentrant: take it only in the outer block"
+            )
         self.token = (await self._acquire()).token
+        self._holder = holder
+        _LATEST_LOCKS[key] = self
         return self.token
 
     async def release(self) -> None:
@@ -189,6 +208,10 @@ class Lock(Claim):
         :raises LockLost: another program may have acquired it in the meantime
         """
         await self._release(done=True)
+
+
+_LATEST_LOCKS: Final = WeakValueDictionary[tuple[int, str], Lock]()
+"""The lock that was last acquired in this process, by the id of its connection and its name."""
 
 
 class TakenItem(Claim):

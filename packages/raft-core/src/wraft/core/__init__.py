@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from wraft.core._commands import NEW_ID, Call, Query, QueryOf, command, query
+from wraft.core._commands import NEW_ID, Call, Query, QueryOf, command, is_call, query
 from wraft.core._config import STABLE, Config
 from wraft.core._context import Context, StableRandom
 from wraft.core._types import NodeId, Role, is_keeper, name_of
@@ -106,6 +106,7 @@ __all__ = [
     "Unavailable",
     "Viewer",
     "command",
+    "is_call",
     "is_keeper",
     "name_of",
     "query",

@@ -204,5 +204,7 @@ class Advice(Struct, frozen=True, kw_only=True):
     """How to start a new cluster."""
     accept_replay: str = "`Admin.take_snapshot(accept_replay=True)`"
     """How to continue with a state that a replay has changed."""
+    data_directory: str = ""
+    """Where the host keeps a copy of the code that the member has run, for ``wraft release``."""
     closed: str = "it no longer accepts commands"
     """What a caller is told if the cluster is closed (``wraft.core.host.CLOSED``)."""

@@ -142,8 +142,9 @@ class Window(Generic[T]):
             raise LookupError(f"{href!r} leaves this room: write room.link({href.lstrip('#')!r})")
 
     def fill(self, label: str, value: str | float, *, near: str = "") -> None:
-        """Type into a field or choose an option by its value, and leave the field."""
-        self._enter(self._usable(label, near, fields=True), value)
+        """Type into a field, or choose an option by its value or its text. Then leave the field."""
+        path = self._usable(label, near, fields=True)
+        self._enter(path, _chosen(path[0], value) if path[0].tag == "select" else value)
 
     def press(self, label: str, key: str, *, near: str = "") -> None:
         """Press a key in an element. "Enter" submits its form, unless `on_key` handles it."""
@@ -227,13 +228,12 @@ class Window(Generic[T]):
             return self._typed[_identity(path)]
         if field.attributes.get("type") in {"checkbox", "radio"}:
             return bool(field.attributes.get("checked"))
-        options = (one[0] for one in _paths(field.children, ()) if one[0].tag == "option")
+        options = _options(field)
         if field.attributes.get("multiple"):
             given = set(map(str, field.attributes.get("value", ())))
-            texts = {str(one.attributes.get("value", _text(one))): one for one in options}
-            return [text for text in texts if text in given or "selected" in texts[text].attributes]
-        first = next((one.attributes.get("value", _text(one)) for one in options), "")
-        return field.attributes.get("value", first)
+            return [value for value in options if value in given or _is_selected(options[value])]
+        selected = [value for value, option in options.items() if _is_selected(option)]
+        return field.attributes.get("value", selected[-1] if selected else next(iter(options), ""))
 
     def _enter(self, path: _Path, content: object) -> None:
         self._typed.pop(_identity(path), None)
@@ -359,6 +359,28 @@ def _identity(path: _Path) -> str:
 
 def _is_control(element: Element) -> bool:
     return bool(element.handlers) or element.tag in {"a", "button", *_FIELDS}
+
+
+def _options(select: Element) -> dict[str, Element]:
+    """Return the options of a `select` by their values."""
+    options = (path[0] for path in _paths(select.children, ()) if path[0].tag == "option")
+    return {str(option.attributes.get("value", _text(option))): option for option in options}
+
+
+def _is_selected(option: Element) -> bool:
+    return "selected" in option.attributes
+
+
+def _chosen(select: Element, choice: object) -> object:
+    """Return the value of the option that has this value, or else this text."""
+    if isinstance(choice, list):
+        return [_chosen(select, item) for item in choice]
+    options = _options(select)
+    values = {_text(option): value for value, option in options.items()}
+    value = str(choice) if str(choice) in options else values.get(str(choice))
+    if value is None or "disabled" in options[value].attributes:
+        raise LookupError(f"{choice!r} is not an enabled option: there are {list(values)}")
+    return value
 
 
 def _value(field: Element, content: object) -> object:

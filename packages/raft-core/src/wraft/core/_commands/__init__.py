@@ -16,6 +16,7 @@ from wraft.core._commands.methods import (
     as_query,
     command,
     commands_of,
+    is_call,
     queries_of,
     query,
 )
@@ -52,6 +53,7 @@ __all__ = [
     "encode_failure",
     "encode_lost_result",
     "invalid_state",
+    "is_call",
     "is_lost_result",
     "message_of",
     "queries_of",

@@ -10,6 +10,7 @@ import decimal
 import inspect
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import suppress
+from copy import copy
 from functools import cached_property, partial, update_wrapper
 from operator import attrgetter
 from secrets import randbelow
@@ -24,9 +25,13 @@ from typing import (
     NoReturn,
     ParamSpec,
     Protocol,
+    Self,
     TypeAlias,
+    TypeGuard,
     TypeVar,
     cast,
+    get_args,
+    get_origin,
     get_type_hints,
     overload,
 )
@@ -43,7 +48,7 @@ from wraft.core._values.copying import copy_of
 from wraft.core._values.equality import find_difference
 from wraft.core._values.structure import SIMPLE, is_hashable
 from wraft.core._wire.decoding import MsgpackDecoder
-from wraft.core.errors import InvalidState, Refused
+from wraft.core.errors import InvalidConfig, InvalidState, Refused
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -168,6 +173,9 @@ class Method:
         UNBOUND.add((function.__module__, function.__qualname__))
         self._title = function.__qualname__.rpartition("<locals>.")[2]
         self._owner: type = object
+        self._is_generic = False
+        self._type_arguments: dict[object, object] = {}
+        self._specialized: dict[type, Any] = {}
         signature = inspect.signature(function, **_FORWARD_REFERENCES)
         parameters = list(signature.parameters.values())[1:]
         self.context_name = ""
@@ -190,7 +198,20 @@ class Method:
             )
         remember_sources(owner)
         self._owner = owner
+        self._is_generic = Generic in cast("tuple[object, ...]", owner.__mro__)
         UNBOUND.discard((self.function.__module__, self.function.__qualname__))
+
+    def for_class(self, kind: Any) -> Self:
+        """Return this method as ``kind`` inherits it, with the type arguments that it gives."""
+        if not self._is_generic or not (arguments := _type_arguments(kind, self._owner)):
+            return self
+        if kind not in self._specialized:
+            method = self._specialized[kind] = copy(self)
+            method._type_arguments = arguments  # noqa: SLF001 - its own class
+            for name, value in vars(Method).items():
+                if isinstance(value, cached_property):
+                    vars(method).pop(name, None)
+        return cast("Self", self._specialized[kind])
 
     def __call__(self, *args: Any, **kwargs: Any) -> Any:
         """Return the call as a value. :raises TypeError: the arguments do not match."""
@@ -278,7 +299,8 @@ class Method:
     @cached_property
     def _hints(self) -> dict[str, Any]:
         """Resolved lazily, because an annotation may name a class defined later in its module."""
-        return get_type_hints(self.function, localns=classes_in(self._owner), include_extras=True)
+        hints = get_type_hints(self.function, localns=classes_in(self._owner), include_extras=True)
+        return {name: _substitute(hint, self._type_arguments) for name, hint in hints.items()}
 
     def problems(self) -> Iterator[Problem]:
         """Yield everything that is wrong with the method's signature."""
@@ -322,6 +344,27 @@ class Method:
             missing.append(f"its result, such as -> {'None' if self._base is Call else 'int'}")
         if missing:
             yield f"must annotate {'; '.join(missing)}"
+
+
+def _type_arguments(kind: type, generic: type) -> dict[object, object]:
+    """Return what a subclass of ``generic`` substitutes for each of its type variables."""
+    for base in vars(kind).get("__orig_bases__", kind.__bases__):
+        origin = get_origin(base) or base
+        if isinstance(origin, type) and generic in origin.__mro__:
+            given = dict(zip(getattr(origin, "__parameters__", ()), get_args(base), strict=False))
+            if origin is generic:
+                return given
+            inherited = _type_arguments(origin, generic)
+            return {variable: _substitute(hint, given) for variable, hint in inherited.items()}
+    return {}
+
+
+def _substitute(hint: Any, arguments: dict[object, object]) -> Any:
+    if isinstance(hint, TypeVar):
+        return arguments.get(hint, hint)
+    if arguments and get_origin(hint) and (variables := getattr(hint, "__parameters__", ())):
+        return hint[tuple(arguments.get(variable, variable) for variable in variables)]
+    return hint
 
 
 def _is_context(parameter: inspect.Parameter, function: Callable[..., object]) -> bool:
@@ -379,7 +422,9 @@ class CommandMethod(Method, Generic[F_co]):
         self: _Typed[P, R], state: object, owner: object = None, /
     ) -> BoundCommand[P, R]: ...
     def __get__(self, state: object, owner: object = None, /) -> Any:
-        return self if state is None else partial(self._call_method, state)
+        if state is not None:
+            return partial(self._call_method, state)
+        return self.for_class(owner) if self._is_generic else self
 
     def _call_method(self, state: object, /, *args: Any, **kwargs: Any) -> Any:
         context = args[0] if args else kwargs.get(self.context_name)
@@ -431,7 +476,9 @@ class QueryMethod(Method, Generic[P, R]):
     @overload
     def __get__(self, state: object, owner: type | None = None, /) -> Callable[P, R]: ...
     def __get__(self, state: object, owner: object = None, /) -> Any:
-        return self if state is None else partial(self.function, state)
+        if state is not None:
+            return partial(self.function, state)
+        return self.for_class(owner) if self._is_generic else self
 
 
 @overload
@@ -487,6 +534,19 @@ def query(method: Callable[Concatenate[Any, P], R], /) -> QueryMethod[P, R]:
     return QueryMethod(method)
 
 
+def is_call(value: object, method: Callable[..., Call[S, R]], /) -> TypeGuard[Call[S, R]]:
+    """Whether ``value`` is a call of this command: ``is_call(change.command, Table.play)``.
+
+    Use it to tell apart the commands in ``Node.observe_applied`` and ``Room.changes``. A call has
+    an attribute for each of its parameters.
+
+    :raises InvalidConfig: ``method`` is not a command of a State's class
+    """
+    if not isinstance(method, CommandMethod):
+        raise InvalidConfig(f"method is {method!r:.200}, but must be a command, such as Table.play")
+    return isinstance(value, Call) and value.__command__.function is method.function
+
+
 def as_query(given: Any) -> Any:
     """Return the value of a ``QueryOf``, and anything else unchanged."""
     return given() if isinstance(given, QueryMethod) else given
@@ -520,7 +580,7 @@ def commands_of(kind: type) -> dict[str, CommandMethod[Any]]:
 
 def _methods_of(kind: type, wanted: type[Method]) -> dict[str, Any]:
     return {
-        name: value
+        name: value.for_class(kind)
         for base in reversed(kind.__mro__)
         for name, value in vars(base).items()
         if isinstance(value, wanted)

@@ -32,6 +32,7 @@ _REPLACEMENTS: Final = {
     "Fraction": "use a Decimal, or two ints",
     "complex": "use two floats",
     "Random": "remove it, and use context.random in commands",
+    "Connection": "keep the data in fields, and write to the database from `node.observe_applied`",
     "Context": "store only the values that you need from it",
     "Callable": "use a name, and look the function up in a dict",
     "Iterable": "use a list",
@@ -52,8 +53,12 @@ class Problem(NamedTuple):
     message: str
     place: str = ""
 
+    def locate(self) -> str:
+        """Return "file:line", or "" if the class has no source."""
+        return self.place or _place_of(self.owner, self.name)
+
     def __str__(self) -> str:
-        place = self.place or _place_of(self.owner, self.name)
+        place = self.locate()
         return f"{place}: {self.message}" if place else self.message
 
 

@@ -3,8 +3,10 @@
 ``Node``, ``Member``, ``Client`` and the test tools all use these checks, and therefore agree.
 """
 
+import ast
 import inspect
 import re
+import textwrap
 from collections import deque
 from collections.abc import Iterator
 from contextlib import suppress
@@ -82,11 +84,6 @@ _MISPLACED_DEFAULTS: Final = {
     type(msgspec.field()): "msgspec.field, which works only in a Struct: use dataclasses.field",
     type(NEW_ID): "NEW_ID, which works only for a command's parameter: pass the id from there",
 }
-_EXAMPLE_TYPES: Final[dict[type, str]] = {
-    dict: "dict[str, str]",
-    list: "list[str]",
-    set: "set[str]",
-}
 
 
 def _is_record(kind: type) -> bool:
@@ -104,14 +101,37 @@ def _attribute_problems(kind: type, attributes: dict[str, object]) -> Iterator[P
         methods = "snapshot(self) -> bytes and restore(self, data: bytes) -> None"
         yield Problem(kind, "", f"{name} cannot be saved: define both {methods}")
     else:
-        fields = ", ".join(
-            f"{field}: {_EXAMPLE_TYPES.get(type(value), type(value).__name__)} = {value!r:.40}"
-            for field, value in attributes.items()
-        )
         message = f"{name} cannot be saved: make it a msgspec.Struct, as in class {name}(Struct)"
-        if fields:
-            message += f", and replace __init__ with annotated fields, such as {fields}"
+        if attributes:
+            fields = ", ".join(attributes)
+            message += f", and replace __init__ with an annotation and a default for {fields}"
         yield Problem(kind, "", message)
+        yield from _future_field_problems(kind, attributes)
+
+
+def _future_field_problems(kind: type, attributes: dict[str, object]) -> Iterator[Problem]:
+    """Yield what would still be wrong with a plain class once it is a Struct."""
+    hints = {name: type(value) for name, value in attributes.items()}
+    for name, hint in {**hints, **_hints_in_init(kind), **field_hints(kind)}.items():
+        subject = f"{kind.__name__}.{name}"
+        if not isinstance(hint, NameError):
+            problems = list(type_problems(hint, kind, name, subject))
+            yield from problems or type_problems(hints.get(name, object), kind, name, subject)
+
+
+def _hints_in_init(kind: type) -> dict[str, Any]:
+    """Return the annotations in statements such as ``self.best: dict[str, Score] = {}``."""
+    hints = {}
+    with suppress(OSError, TypeError, SyntaxError):  # It has no source.
+        for node in ast.walk(ast.parse(textwrap.dedent(inspect.getsource(kind)))):
+            if isinstance(node, ast.AnnAssign) and isinstance(node.target, ast.Attribute):
+                annotations = {"": ast.unparse(node.annotation)}
+                holder = type(
+                    "", (), {"__module__": kind.__module__, "__annotations__": annotations}
+                )
+                with suppress(Exception):  # Python never evaluates it, so it may be anything.
+                    hints[node.target.attr] = get_type_hints(holder)[""]
+    return hints
 
 
 @cache

@@ -48,8 +48,8 @@ def private_copy(state: State) -> State:
     except Exception as error:
         raise InvalidState(
             f"{name} cannot be copied ({error}): keep only data in it, and write to files or "
-            "connections from `Node.observe_applied`. If it must hold such an object, add "
-            "`mirror = False` to its class"
+            "connections from `Node.observe_applied`. For a library's object that exists only in "
+            "memory, see docs/how_to/wrap_a_library.md"
         ) from error
 
 

@@ -119,33 +119,52 @@ class Sharing:
             self._states.add(id(state))
 
         def apply_and_detach(command: Any, context: Context) -> Any:
-            kind = type(command)
-            if repeats and kind not in self._storing:
+            if repeats and type(command) not in self._storing:
                 return apply(command, context)
-            with_large = self._storing.get(kind) or (not repeats and self._is_sampled(kind))
-            self._globals.search_caches(with_large=with_large)
-            references = References(self._globals.objects(with_large=with_large))
-            is_stored_twice = False
+            # Garbage can refer to a global too, and freeing it would offset a new reference.
+            was_enabled = gc.isenabled()
+            gc.disable()
             try:
-                result = apply(command, context)
-                if result is not None and references.have_grown():
-                    result = copy_of(result)
-            except Exception as error:
-                if references.have_grown():
-                    clear_locals(error)
-                raise
+                return self._apply_and_count(apply, state, command, context, repeats=repeats)
             finally:
-                cached = self._globals.search_caches(with_large=with_large)
-                if cached or references.have_grown():
-                    is_stored_twice = self._detach(state, kind, references, cached)
-            if is_stored_twice:
-                raise ValueError(
-                    f"{kind.__name__} stores the same mutable global in two places, so a change to "
-                    f"one would also change the other. {_REMEDY}"
-                )
-            return result
+                if was_enabled:
+                    gc.enable()
 
         return apply_and_detach
+
+    def _apply_and_count(
+        self,
+        apply: Callable[[Any, Context], Any],
+        state: State,
+        command: Any,
+        context: Context,
+        *,
+        repeats: bool,
+    ) -> Any:
+        """Apply a command, and detach each global that it has added a reference to."""
+        kind = type(command)
+        with_large = self._storing.get(kind) or (not repeats and self._is_sampled(kind))
+        self._globals.search_caches(with_large=with_large)
+        references = References(self._globals.objects(with_large=with_large))
+        is_stored_twice = False
+        try:
+            result = apply(command, context)
+            if result is not None and references.have_grown():
+                result = copy_of(result)
+        except Exception as error:
+            if references.have_grown():
+                clear_locals(error)
+            raise
+        finally:
+            cached = self._globals.search_caches(with_large=with_large)
+            if cached or references.have_grown():
+                is_stored_twice = self._detach(state, kind, references, cached)
+        if is_stored_twice:
+            raise ValueError(
+                f"{kind.__name__} stores the same mutable global in two places, so a change to "
+                f"one would also change the other. {_REMEDY}"
+            )
+        return result
 
     def check(self, state: State, copies: Sequence[State]) -> None:
         """Search a State for the globals that counting has missed, and replace them with copies.

@@ -11,6 +11,7 @@ releases that were deliberately edited. A copy is imported only when the log nee
 """
 
 import re
+import shlex
 import sys
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -130,7 +131,9 @@ class Releases:
         same = (one for one in self.all if one.hash == release.hash)
         return next((one for one in same if one.number >= release.number), None)
 
-    def require_number(self, stored: Release | None, *, is_volatile: bool) -> None:
+    def require_number(
+        self, stored: Release | None, *, is_volatile: bool, data_directory: str = ""
+    ) -> None:
         """Refuse to run unreleased code whose number is only a guess.
 
         Its folder may be missing or out of date. With too low a number, its data and its commands
@@ -138,6 +141,7 @@ class Releases:
 
         :param stored: the release in the member's journal
         :param is_volatile: the member stores nothing, so only its commands can outlast it
+        :param data_directory: see ``Advice``
         :raises InvalidState: the code must be released first
         """
         if self.is_draft or self.own in self.all or self.is_under_test:
@@ -145,12 +149,12 @@ class Releases:
         endangers_data = not is_volatile and (self.all or self._converts_data)
         if endangers_data or self.converts_commands:
             raise InvalidState(
-                self.explain_missing(stored)
+                self.explain_missing(stored, data_directory)
                 if stored and stored != self.own
                 else f"{self._unreleased()}. For an experiment, pass draft=True or --draft"
             )
 
-    def explain_missing(self, release: Release) -> str:
+    def explain_missing(self, release: Release, data_directory: str = "") -> str:
         """Explain why a release is not usable, and what to do about it."""
         uses = f"the cluster uses release {release.number} of the app"
         if self.saved_as(release):
@@ -165,13 +169,20 @@ class Releases:
                 f"the cluster uses this code, but it is not in {RELEASES}. No data is lost: run "
                 f"`{command}`{discard}. Then restart"
             )
+        name = release_name(release)
+        if release.number > 1:
+            remedy = f"deploy the current {RELEASES} folder"
+        elif data_directory and Path(data_directory, RELEASES, name).is_dir():
+            remedy = f"run `{command} --from {shlex.quote(data_directory)}`{discard}. Then restart"
+        else:
+            remedy = (
+                f"put that code back, and run `{command}`{discard}. Then redo the edit, and "
+                "release again"
+            )
         return (
-            f"{uses}, which this program lacks: the State was edited, and its earlier code "
-            f"({release_name(release)}) is not in {RELEASES}. No data is lost. If that code was "
-            f"released, deploy the current {RELEASES} folder. Otherwise put that code back, and "
-            f"run `{command}`{discard}. Then redo the edit, and release again. For a member that "
-            f"has a data directory, `{command} --from DATA_DIR` does all that. If this is an "
-            "experiment with only one member, pass draft=True or --draft instead"
+            f"the State was edited, and its earlier code ({name}) is not in the {RELEASES} folder. "
+            f"No data is lost: {remedy}. For other remedies, see "
+            "docs/how_to/updates.md#if-you-edited-first"
         )
 
     def _unreleased(self) -> str:

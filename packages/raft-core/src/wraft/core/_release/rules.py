@@ -12,7 +12,9 @@ from typing import Final, NamedTuple
 
 from wraft.core._commands import Problem, invalid_state, state_problems
 from wraft.core._release.catalog import releases_of
-from wraft.core._release.fingerprint import LOGGING, Code, module_of
+from wraft.core._release.effects import Effect, find_effects
+from wraft.core._release.fingerprint import Code, module_of
+from wraft.core._release.syntax import imports_of, is_command, is_logging
 from wraft.core._sources import sources_of
 from wraft.core.interfaces import SnapshotState, State
 
@@ -56,7 +58,6 @@ _IMPORTED: Final = {
 _SPECIAL: Final = frozenset(
     f"__{name}__" for name in ("doc", "file", "import", "module", "package", "path", "subclasses")
 )
-_CREATES_LOGGER: Final = frozenset({"getLogger", "get_logger", "getChild", "bind", "LoggerAdapter"})
 
 
 class _Use(NamedTuple):
@@ -75,22 +76,25 @@ def check_state(state: State, *, is_draft: bool = False, may_have_data: bool = F
     """
     kind = type(state)
     problems = state_problems(state, may_have_data=may_have_data)
-    if not (is_draft or releases_of(kind).is_draft):
-        problems += _release_problems(kind)
+    in_code = _code_problems(kind, is_draft=is_draft or releases_of(kind).is_draft)
+    # A default that reads a clock has two symptoms, but only one remedy.
+    places = {problem.locate() for problem in problems if problem.name}
+    problems += [problem for problem in in_code if problem.locate() not in places]
     if problems:
         raise invalid_state(kind, problems)
 
 
 @cache
-def _release_problems(kind: type) -> list[Problem]:
+def _code_problems(kind: type, *, is_draft: bool) -> list[Problem]:
     code = releases_of(kind).code
     if code is None or "<locals>" in kind.__qualname__:  # Its code would be the whole function.
         return []
-    return list(release_problems(kind, code))
+    return list(_effect_problems(kind, code) if is_draft else release_problems(kind, code))
 
 
 def release_problems(kind: type, code: Code) -> Iterator[Problem]:
     """Yield the reasons why a saved copy of this code would evidently not work like it."""
+    yield from _effect_problems(kind, code)
     yield from _forbidden_uses(kind, code)
     try:
         inspect.signature(kind).bind()
@@ -100,6 +104,30 @@ def release_problems(kind: type, code: Code) -> Iterator[Problem]:
         yield Problem(kind, "__init__", f"{message}. Give it a default")
     except (NameError, ValueError):
         pass  # It has no signature, or an annotation that is reported elsewhere.
+
+
+def _effect_problems(kind: type, code: Code) -> Iterator[Problem]:
+    """Yield a problem for each clock, random number or side effect in a command."""
+    for effect in find_effects(code.files, kind.__name__):
+        message = effect.message.format(state=kind.__name__, name=effect.name)
+        yield Problem(kind, "", message, _place_of_effect(kind, effect))
+
+
+def _place_of_effect(kind: type, effect: Effect) -> str:
+    """Find the line in the author's file, which has comments and code that the State lacks."""
+    sources = sources_of(kind)
+    if sources is None or (file := sources.file_of(module_of(effect.path))) is None:
+        return effect.path
+
+    def same_in(statement: ast.stmt) -> list[ast.AST]:
+        return [node for node in ast.walk(statement) if ast.dump(node) == ast.dump(effect.node)]
+
+    occurrence = same_in(effect.statement).index(effect.node)
+    for statement in ast.parse(sources.read(file)).body:
+        is_same = _identity_of(statement) == _identity_of(effect.statement)
+        if is_same and len(found := same_in(statement)) > occurrence:
+            return f"{file}:{_line_of(found[occurrence])}"
+    return str(file)
 
 
 def _forbidden_uses(kind: type, code: Code) -> Iterator[Problem]:
@@ -134,19 +162,19 @@ class _Search:
         """The dotted names that each name may stand for. A relative one begins with a dot."""
         self._own = {one.name for one in ast.walk(tree) if isinstance(one, ast.FunctionDef)}
         for node in ast.walk(tree):
-            for name, target in _imports(node):
+            for name, target in imports_of(node):
                 self._imports.setdefault(name, []).append(target)
         for statement in tree.body:
-            self._statement = getattr(statement, "name", None) or _text_of(statement)
+            self._statement = _identity_of(statement)
             self._visit(statement, may_read=False)
 
     def _visit(self, node: ast.AST, *, may_read: bool) -> None:
-        if _is_logging(node):
+        if is_logging(node):
             return
         if found := self._check(node, may_read=may_read):
             self.lines.setdefault(_Use(*found, self._statement), _line_of(node))
             return
-        if isinstance(node, ast.FunctionDef) and not _is_command(node):
+        if isinstance(node, ast.FunctionDef) and not is_command(node):
             may_read |= self._functions_may_read
         for child in ast.iter_child_nodes(node):
             self._visit(child, may_read=may_read)
@@ -160,7 +188,7 @@ class _Search:
             case _ if not may_read and (reader := _file_reader(node)) and reader not in self._own:
                 return f"{reader}()", _SETTING
             case ast.Import() | ast.ImportFrom():
-                targets = [target for _, target in _imports(node)]
+                targets = [target for _, target in imports_of(node)]
                 targets += [one.name for one in node.names if isinstance(node, ast.Import)]
             case _:
                 targets = self._targets(node)
@@ -183,17 +211,6 @@ class _Search:
         return []
 
 
-def _imports(node: ast.AST) -> Iterator[tuple[str, str]]:
-    """Yield each name that an import statement binds, with the dotted name of what it imports."""
-    if isinstance(node, ast.Import):
-        for alias in node.names:
-            package = alias.name.partition(".")[0]
-            yield (alias.asname, alias.name) if alias.asname else (package, package)
-    elif isinstance(node, ast.ImportFrom):
-        for alias in node.names:
-            yield alias.asname or alias.name, f"{'.' * node.level}{node.module or ''}.{alias.name}"
-
-
 def _rule_for(target: str) -> tuple[str, str] | None:
     for name, message in _IMPORTED.items():
         # One of the author's modules may pass on `os`, or may itself be called `environ`.
@@ -201,22 +218,6 @@ def _rule_for(target: str) -> tuple[str, str] | None:
         if is_passed_on or f"{target}.".startswith(f"{name}."):
             return name, message
     return None
-
-
-def _is_command(function: ast.FunctionDef) -> bool:
-    decorators = map(ast.unparse, function.decorator_list)
-    return function.name == "apply" or any("command" in one for one in decorators)
-
-
-def _is_logging(node: ast.AST) -> bool:
-    match node:
-        case ast.Call(ast.Name(name) | ast.Attribute(attr=name)):
-            return name in _CREATES_LOGGER
-        case ast.Expr(ast.Call(ast.Attribute(owner, name))):
-            return bool(LOGGING.fullmatch(name)) and ast.unparse(owner) != "self"
-        case ast.Compare(ast.Name("__name__"), comparators=[ast.Constant("__main__")]):
-            return True
-    return False
 
 
 def _file_reader(node: ast.AST) -> str | None:
@@ -250,6 +251,8 @@ def _line_of(node: ast.AST) -> int:
     return next((one.lineno for one in ast.walk(node) if hasattr(one, "lineno")), 0)
 
 
-def _text_of(statement: ast.stmt) -> str:
+def _identity_of(statement: ast.stmt) -> str:
     """Extracting the code splits and rewrites imports, so they all count as one statement."""
-    return "import" if isinstance(statement, ast.Import | ast.ImportFrom) else ast.dump(statement)
+    if isinstance(statement, ast.Import | ast.ImportFrom):
+        return "import"
+    return getattr(statement, "name", None) or ast.dump(statement)

@@ -5,16 +5,19 @@
 - The *mirror* repeats them too, and is the only copy that the user's code may hold (``mirror``).
 """
 
+import inspect
 import logging
 from collections.abc import Callable, Collection
 from contextlib import suppress
 from copy import deepcopy
 from functools import cache, partial
+from pathlib import PurePath
 from typing import Any, Final
 
 import msgspec
 
 from wraft.core._commands import (
+    Call,
     Codec,
     Outcome,
     clear_locals,
@@ -194,7 +197,7 @@ class Program:
             if isinstance(error, ValueChanged) or isinstance(self.state, SnapshotState):
                 reason = message_of(error)
             raise InvalidState(
-                f"{type(command).__name__} was rolled back, because the state could not be "
+                f"{_describe(command)} was rolled back, because the state could not be "
                 f"stored afterwards: {reason}"
             ) from error
         if size > _LARGE_DRAFT_BYTES:
@@ -364,6 +367,15 @@ def _warn_of_large_draft(kind: type) -> None:
         "one. To measure speed, pass draft=False",
         kind.__name__,
     )
+
+
+def _describe(command: object) -> str:
+    """Name a command with its line. The text is part of the outcome, so it has no full path."""
+    name = type(command).__name__
+    if not isinstance(command, Call):
+        return name
+    code = inspect.unwrap(command.__command__.function).__code__
+    return f"{name} ({PurePath(code.co_filename).name}, line {code.co_firstlineno})"
 
 
 def _without_result(reason: str) -> Outcome:

@@ -71,6 +71,8 @@ class Programs:
         self.release: Release | None = None
         """The release that the log named most recently, or None in a draft or without source."""
         self.is_lazy = is_lazy
+        self.data_directory = ""
+        """See ``Advice.data_directory``."""
 
     @property
     def readable(self) -> Program:
@@ -155,7 +157,8 @@ class Programs:
             return self.own
         saved = self.releases.saved_as(release)
         if saved is None or saved not in self.releases.usable:
-            raise MissingRelease(self.releases.explain_missing(release), release.number)
+            message = self.releases.explain_missing(release, self.data_directory)
+            raise MissingRelease(message, release.number)
         try:
             state = self.releases.load(saved)
             # Queries run on an earlier release only if it is `readable`.

@@ -130,6 +130,7 @@ def find_difference(
     todo = [_Column([one], [other], lambda _: name)]
     seen: set[int] = set()  # The mutable objects in `one`, to notice any that occur twice.
     compared: set[tuple[int, int]] = set()  # Pairs of such objects, so that cycles end.
+    visited: list[_Column] = []
     while todo:
         column = todo.pop()
         if not column.ones:
@@ -144,12 +145,11 @@ def find_difference(
             return _other_type(column)
         if kind is other_kind and kind in SIMPLE and column.ones == column.others:
             continue
+        if unshared and is_mutable(kind):
+            visited.append(column)
         if is_mutable(kind) and (place := _find_seen(column.ones, seen)) is not None:
             if unshared:
-                return Difference(
-                    f"{column.name(place)} is stored in two places, which become two objects",
-                    "Store a copy or a key in one of them, or make the class frozen",
-                )
+                return _stored_twice(column.ones[place], visited)
             column = _without_repeats(column, compared)
         for part in _compare(column, kind, other_kind, pace):
             if isinstance(part, Difference):
@@ -224,6 +224,21 @@ def _other_type(column: _Column) -> Difference:
     return found._replace(
         remedy=f"Annotate it as {other.__name__} | {kind.__name__}, and make both Structs with "
         "tag=True"
+    )
+
+
+def _stored_twice(value: object, columns: list[_Column]) -> Difference:
+    places = (
+        column.name(index)
+        for column in columns
+        for index, other in enumerate(column.ones)
+        if other is value
+    )
+    return Difference(
+        f"one {type(value).__name__} is stored in two places, {next(places)} and {next(places)}, "
+        "which would become two objects",
+        "If both should show later changes, keep it in one place, and only its key or position in "
+        "the other. Otherwise store copy.deepcopy(...) of it",
     )
 
 

@@ -240,7 +240,7 @@ class Member(Generic[S_co]):
                     wall_clock=self._wall_clock,
                     applying=applying,
                     checks=self._checks,
-                    advice=_ADVICE,
+                    advice=replace(_ADVICE, data_directory=str(self.data_directory or "")),
                 ),
             )
             if self._metrics is not None:

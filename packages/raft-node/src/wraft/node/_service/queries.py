@@ -66,6 +66,8 @@ class Queries:
         """At least the size of `_results`."""
         self._is_observing = False
         self._runs = Counter[str]()
+        self._modifying: set[str] = set()
+        """The queries that have modified the State, and are refused from then on."""
         self._limit = node.config.election_timeout / 2
         """The seconds of processor time that a query gets."""
 
@@ -168,19 +170,23 @@ class Queries:
         def run() -> bytes:
             return self._evaluate(get_query(), codec)
 
+        if name in self._modifying:
+            raise _modifies(name)
         try:
             result = self.limit(name, run)
         except RaftError:
-            if self._undo_changes_if_due(name):
-                del self._runs[name]
-            raise
-        if self._undo_changes_if_due(name):
-            # Something else may have made that change.
-            result = self.limit(name, run)
+            if not self._undo_changes_if_due(name):
+                raise
+        else:
+            if not self._undo_changes_if_due(name):
+                return result
+        # Something else may have made that change, so try again on the repaired State.
+        try:
+            return self.limit(name, run)
+        finally:
             if self._node.host.undo_changes():
-                del self._runs[name]
-                raise QueryFailed(f"{name} modifies the State: copy a value before you change it")
-        return result
+                self._modifying.add(name)
+                raise _modifies(name)
 
     def _undo_changes_if_due(self, name: str) -> bool:
         """Count a run. The check is expensive, so do it often at first, then ever more rarely."""
@@ -204,6 +210,13 @@ class Queries:
             raise QueryFailed(f"the result of {name} {error}") from None
         except BufferError:
             raise TooLarge(f"the result of {name} has more than {MAX_RESULT_BYTES} bytes") from None
+
+
+def _modifies(name: str) -> QueryFailed:
+    return QueryFailed(
+        f"{name} modifies the State, so this member refuses it until it restarts: copy a value "
+        "before you change it"
+    )
 
 
 def _encode_within_limit(result: object) -> bytes:

@@ -88,7 +88,7 @@ def check_migration(releases: Sequence[Loaded], release: Loaded, say: Say) -> No
         _check_current_commands(release)
     if not isinstance(new, SnapshotState):  # Its `restore` reads a format that only the app knows.
         _check_data(earlier, release, say)
-    check_steps(kind, number, [type(one.state) for one in _latest(earlier, number)], say)
+    check_steps(kind, number, [(old.number, type(old.state)) for old in earlier])
 
 
 def _check_data(earlier: Sequence[Loaded], release: Loaded, say: Say) -> None:

@@ -2,9 +2,11 @@
 
 import importlib
 import pkgutil
+import re
+import shlex
 import sys
 import tempfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from decimal import Decimal
 from pathlib import Path
 from types import FunctionType
@@ -13,7 +15,13 @@ from typing import Any, Literal
 from wraft.core._commands import check_class, invalid_state
 from wraft.core._release.authoring import ReleaseError, Say
 from wraft.core._release.authoring.compatibility import Loaded, check_app_name, check_migration
-from wraft.core._release.authoring.folder import add_release, discard_releases, write_files
+from wraft.core._release.authoring.folder import (
+    add_release,
+    discard_releases,
+    discarded_in,
+    write_files,
+)
+from wraft.core._release.authoring.steps import check_branches
 from wraft.core._release.catalog import (
     Copy,
     Releases,
@@ -51,6 +59,7 @@ def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> N
     except InvalidState as error:
         raise ReleaseError(str(error)) from None
     _check_initial_state(state)
+    _check_not_moved(releases, folder, home)
     if not releases.all:
         _check_not_renamed(state, copies_in(folder, home))
     amends = _edited(releases, may_be_edited=mode == "amend")
@@ -59,6 +68,7 @@ def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> N
         for one, copy in releases.copies.items()
     }
     earlier = list(saved.values())
+    check_branches({name: (loaded.number, type(loaded.state)) for name, loaded in saved.items()})
     for name in amends:
         check_migration(earlier, saved[name], say)
     if releases.is_released and not amends:
@@ -136,6 +146,39 @@ def _check_not_renamed(state: Any, others: Mapping[Release, Copy]) -> None:
             exists = False
         if not exists:
             check_app_name(app, type(state))
+
+
+def _check_not_moved(releases: Releases, folder: Path, home: str) -> None:
+    """Refuse to start again at release 1 if the State has left its releases behind."""
+    package = folder.parent
+    root = package.parent if (package / "__init__.py").exists() else package
+    roots = {root, root.parent if root.name == "src" else root, root / "src"}
+    nearby = {
+        other for place in roots for other in (place / RELEASES, *place.glob(f"*/{RELEASES}"))
+    }
+    known = {*map(release_name, releases.all), *discarded_in(folder)}
+    for other in sorted(nearby - {folder}):
+        left = [
+            copy.folder
+            for copy in copies_in(other, home).values()
+            if copy.app == releases.app and copy.folder.name not in known
+        ]
+        if left and not _still_defines(other, copies_in(other, home).values(), releases.app):
+            paths = " ".join(shlex.quote(str(path)) for path in left)
+            raise ReleaseError(
+                f"{releases.app} has moved, but its earlier releases are still in {other}, and "
+                f"existing data needs them. Move them too: mkdir -p {shlex.quote(str(folder))} && "
+                f"mv {paths} {shlex.quote(str(folder))}"
+            )
+
+
+def _still_defines(folder: Path, copies: Iterable[Copy], app: str) -> bool:
+    """Whether these releases belong to another State with the same name, which is still there."""
+    module, _, name = [copy.state for copy in copies if copy.app == app][-1].partition(":")
+    definition = re.compile(rf"^class {name.partition('.')[0]}\b", re.MULTILINE)
+    paths = (root.joinpath(*module.split(".")) for root in folder.parents[:3])
+    files = (file for path in paths for file in (path / "__init__.py", Path(f"{path}.py")))
+    return any(file.is_file() and definition.search(file.read_text("utf-8")) for file in files)
 
 
 def _edited(releases: Releases, *, may_be_edited: bool) -> dict[str, str]:
@@ -254,7 +297,15 @@ def _load(copy: Copy, title: str) -> Any:
         serializer_of(state)
     except Exception as error:
         raise ReleaseError(
-            f"{title} cannot be loaded: {error!r}. The State must be a top-level class, and all "
-            "that it imports must be installed here"
+            f"{title} cannot be loaded: {error!r}. {_why_not_loaded(error)}"
         ) from error
     return state
+
+
+def _why_not_loaded(error: Exception) -> str:
+    if isinstance(error, ImportError | AttributeError | NameError):
+        return "The State must be a top-level class, and all that it imports must be installed here"
+    return (
+        "Each release imports its own copy of the State's code, so that code must not create or "
+        "register anything outside itself. Do that in your program, with `node.observe_applied`"
+    )

@@ -6,10 +6,13 @@ It reads their source, because made-up data does not reach a step that depends o
 import ast
 import inspect
 import textwrap
-from collections.abc import Sequence
-from typing import NamedTuple
+from collections.abc import Mapping, Sequence
+from itertools import combinations
+from typing import Final, NamedTuple
 
-from wraft.core._release.authoring import ReleaseError, Say
+from wraft.core._release.authoring import ReleaseError
+
+_HOOKS: Final = ("migrate", "migrate_command")
 
 
 class _Step(NamedTuple):
@@ -21,32 +24,49 @@ class _Step(NamedTuple):
     is_range: bool
 
 
-def check_steps(kind: type, number: int, previous: Sequence[type], say: Say) -> None:
+def check_branches(releases: Mapping[str, tuple[int, type]]) -> None:
+    """Refuse releases that have the same number, but convert data differently.
+
+    Data records only the number, so no later step could tell whether it has been converted.
+
+    :param releases: the number and the class of each, by its name
+    :raises ReleaseError: merged branches have left such releases
+    """
+    for (name, (number, kind)), (rival, (same, other)) in combinations(releases.items(), 2):
+        for hook in _HOOKS if number == same else ():
+            if _code_of(kind, hook) != _code_of(other, hook):
+                raise ReleaseError(
+                    f"Two branches each made a release {number}, and their `{hook}` differs, so "
+                    "existing data could be converted twice, or not at all. Say which branch was "
+                    "deployed, by discarding the releases of the other: run this command again "
+                    f"with `--discard {name}` or with `--discard {rival}`. A member's data "
+                    "directory has the deployed one in its _releases folder"
+                )
+
+
+def check_steps(kind: type, number: int, earlier: Sequence[tuple[int, type]]) -> None:
     """Check that each step runs exactly once for the data of any release.
 
-    :param previous: the classes of the preceding release. Merged branches may each have one
+    :param earlier: the number and the class of each earlier release, latest first
     :raises ReleaseError: a step would run twice, or never
     """
-    for hook in ("migrate", "migrate_command"):
+    for hook in _HOOKS:
         name = f"{kind.__name__}.{hook}"
         for step in _steps_of(kind, hook):
             if step.last >= number:
                 raise converts_again(name, number)
-            if not step.is_range or step.last == number - 1:
-                continue
-            has_run = [step.last in _bounds(one, hook) for one in previous]
-            problem = f"`{step.text}` in {name} skips release {number - 1}"
-            advice = f"write `version < {number}`"
-            if has_run and not any(has_run):
+            skipped = [
+                version
+                for version, old in earlier
+                if step.is_range and version > step.last and step.last not in _bounds(old, hook)
+            ]
+            if skipped:
                 raise ReleaseError(
-                    f"{problem}, which does not have that step. To convert its data too, {advice}. "
-                    "If the step is only for older data, compare with `==` or `in` instead"
+                    f"`{step.text}` in {name} skips release {skipped[0]}, which does not have "
+                    f"that step. To convert its data too, write `version < {skipped[0] + 1}`. If "
+                    "the step is only for older data, compare with `==` or `in` instead"
                 )
-            if not all(has_run):
-                say(
-                    f"warning: {problem}, but only one of its branches has that step. If the other "
-                    f"one was deployed, {advice}"
-                )
+    previous = [old for version, old in earlier if version == earlier[0][0]]
     converted_commands = any(hasattr(one, "migrate_command") for one in previous)
     if converted_commands and not hasattr(kind, "migrate_command"):
         raise ReleaseError(
@@ -80,14 +100,23 @@ def _bounds(kind: type, hook: str) -> set[int]:
     return {step.last for step in _steps_of(kind, hook)}
 
 
+def _tree_of(kind: type, hook: str) -> ast.Module | None:
+    try:
+        return ast.parse(textwrap.dedent(inspect.getsource(getattr(kind, hook))))
+    except (AttributeError, OSError, TypeError, SyntaxError):
+        return None
+
+
+def _code_of(kind: type, hook: str) -> str:
+    tree = _tree_of(kind, hook)
+    return "" if tree is None else ast.dump(tree)
+
+
 def _steps_of(kind: type, hook: str) -> list[_Step]:
     """Return the comparisons of a hook's last parameter with a number."""
-    try:
-        function = getattr(kind, hook)
-        tree = ast.parse(textwrap.dedent(inspect.getsource(function)))
-    except (AttributeError, OSError, TypeError, SyntaxError):
+    if (tree := _tree_of(kind, hook)) is None:
         return []
-    version = list(inspect.signature(function).parameters)[-1]
+    version = list(inspect.signature(getattr(kind, hook)).parameters)[-1]
     steps = []
     for node in ast.walk(tree):
         match node:

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Final
 from wraft.core import Config, Environment, Node, name_of
 from wraft.core.errors import StorageFailed, StorageInUse, Superseded
 from wraft.core.host import Advice
+from wraft.core.unstable import releases_of
 from wraft.storage.localstorage import LocalStorage
 from wraft.transport.common import CombinedTransport, Kind, new_member_id
 from wraft.web._shell.model.earlier_versions import EarlierVersions
@@ -36,6 +37,9 @@ _WINDOW_NAME: Final = re.compile(r"raft-member (\S+) ([a-z0-9-]+)")
 _YIELD_DELAY: Final = 1.0
 """Seconds before stopping for a newer incarnation. A tab that thaws may hear of one from a peer
 before it learns that another tab has taken over, and must not mistake that tab for a clone."""
+
+_DRAFT_SETTINGS: Final[dict[str, Any]] = {"snapshot_entries": 1, "trailing_entries": 0}
+"""A draft's window may reload with other commands at any time, so none may be left to replay."""
 
 
 class MemberRunner:
@@ -139,8 +143,9 @@ class MemberRunner:
         self._on_close = [one.leave for one in parts]
         if isinstance(storage, LocalStorage):
             self._on_close.append(storage.stop)  # last, so that its mark is behind all records
+        state = page.make_state()
         node: Node[Any] = Node(
-            page.make_state(),
+            state,
             node_id=member,
             storage=storage,
             transport=parts[0] if len(parts) == 1 else CombinedTransport(*parts),
@@ -157,6 +162,7 @@ class MemberRunner:
                 # be killed, and a browser may drop what a page writes to disk while it closes.
                 # Only that index protects an entry from a keeper that was rolled back.
                 commit_save_delay=0 if store.kind is Kind.KEPT else 0.1,
+                **(_DRAFT_SETTINGS if releases_of(type(state)).is_draft else {}),
             ),
             bootstrap=bootstrap,
             queue=PendingChangeStore(

@@ -15,6 +15,9 @@ DELETED = 'Not saved: somebody else has deleted this.'
 CHANGED = 'Not saved: somebody else has changed this'
 _BLANKS = '\t\n\x0b\x0c\r \x85\xa0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u2028\u2029\u202f\u205f\u3000\ufeff'
 
+class Changed(Refused):
+    pass
+
 class Todo(Struct, frozen=True):
     title: str
     completed: bool = False
@@ -34,7 +37,7 @@ class TodoState(Struct):
         if todo is None:
             raise Refused(DELETED)
         if old is not None and todo.title not in {old, title}:
-            raise Refused(CHANGED)
+            raise Changed(CHANGED)
         self.todos[id] = Todo(title, todo.completed)
 
     @command
