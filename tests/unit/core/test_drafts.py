@@ -1,5 +1,6 @@
 """A draft can be edited freely, checks each command, and never mixes with real data."""
 
+import inspect
 import logging
 import sys
 from collections.abc import Callable
@@ -344,7 +345,7 @@ async def test_a_bad_value_fails_the_command_that_stored_it() -> None:
             await node.propose(Board.add(None))
         with pytest.raises(CommandFailed, match=r"rolled back.* two places") as raised:
             await node.propose(Board.share())
-        line = Board.share.function.__code__.co_firstlineno
+        line = inspect.getsourcelines(vars(Board)["share"].function)[1]
         for part in f"share (test_drafts.py, line {line})", "Board.index", "Board.columns":
             assert part in str(raised.value)
         assert node.state == Board({"todo": [Card("fine")] * 200})

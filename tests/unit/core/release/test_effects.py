@@ -148,10 +148,13 @@ def test_a_side_effect_is_led_to_an_observer(folder: Path, top: str, value: str)
 
 
 async def test_an_observer_writes_each_row_once(folder: Path) -> None:
+    def save(command: object, result: object) -> None:
+        database.execute("INSERT INTO orders VALUES (1)")
+
     shop = shop_in(folder, "1")
     with closing(sqlite3.connect(":memory:")) as database:
         database.execute("CREATE TABLE orders (count)")
         async with Node(shop(), draft=False) as node:
-            node.observe_applied(lambda *_: database.execute("INSERT INTO orders VALUES (1)"))
+            node.observe_applied(save)
             await node.propose(shop.order())
         assert database.execute("SELECT * FROM orders").fetchall() == [(1,)]
