@@ -122,6 +122,32 @@ class RandomDefault(Struct):
     def go(self) -> None: ...
 
 
+class Room(Struct):
+    topic: str = None  # type: ignore[assignment]  # add `| None`
+    guest: str | None = None
+    counts: dict[str, int] = field(default_factory=Counter)  # counts.get(key, 0)
+
+
+class Chat(Struct):
+    rooms: dict[str, Room] = field(default_factory=lambda: defaultdict(Room))  # setdefault
+    history: deque[str] | None = None  # use a list
+
+    @command
+    def say(self, text: str) -> None:  # assigns self.latest
+        self.latest = text
+
+
+class Poll:  # Start it as Poll()
+    votes: dict[str, int] = {}  # noqa: RUF012 - fine once it is a Struct
+
+    def __init__(self, question: str = "") -> None:
+        self.question = question
+
+    @command
+    def close(self) -> None:  # assigns self.is_closed
+        self.is_closed = True
+
+
 class NeedsArguments(Struct):
     size: int
 
@@ -153,6 +179,8 @@ def error_of(runner: str, state: object) -> str:
         (Defaults, 2),
         (Unresolved, 3),
         (RandomDefault, 1),
+        (Chat, 5),
+        (Poll, 2),
     ],
 )
 def test_one_error_names_the_line_and_the_remedy_of_each_mistake(

@@ -168,7 +168,7 @@ class Game:
 
     @command
     def attribute(self, context: Context) -> None:
-        self.turn = 1
+        vars(self)["turn"] = 1
 
     @command
     def wrong_type(self, context: Context) -> None:
@@ -276,7 +276,7 @@ def test_a_command_named_restore_cannot_create_an_attribute_either() -> None:
 
         @command
         def restore(self, context: Context) -> None:
-            self.latest = 1
+            vars(self)["latest"] = 1
 
     with pytest.raises(CommandFailed, match=r"Bin.latest is not a field"):
         Replica(Bin(), check_seconds=None).propose(Bin.restore())

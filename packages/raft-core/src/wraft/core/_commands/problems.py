@@ -22,8 +22,13 @@ from wraft.core.errors import InvalidState
 
 _REPLACEMENTS: Final = {
     "deque": "use a list, with pop(0) for popleft(), and del items[:-n] for a maxlen of n",
-    "defaultdict": "use a dict, with setdefault(key, ...) or get(key, ...)",
-    "Counter": "use a dict, with counts[key] = counts.get(key, 0) + 1",
+    "defaultdict": (
+        "use a dict. Wherever a key may be new, replace items[key] with items.setdefault(key, ...) "
+        "in a command, and with items.get(key, ...) in a query or a sum"
+    ),
+    "Counter": (
+        "use a dict, with counts[key] = counts.get(key, 0) + 1, and Counter(counts).most_common()"
+    ),
     "OrderedDict": "use a dict, which also keeps its order",
     "Queue": "use a list",
     "PriorityQueue": "use a list, with heapq",
@@ -207,13 +212,14 @@ def _custom_types(node: inspect.Type, subject: str) -> Iterator[str]:
         kind = get_origin(node.cls) or node.cls
         if kind is not object:
             what = f"the pydantic model {kind.__name__}" if is_pydantic(kind) else kind.__name__
-            yield f"{subject} uses {what}, which cannot be stored or sent: {_remedy_for(kind)}"
+            yield f"{subject} uses {what}, which cannot be stored or sent: {remedy_for(kind)}"
     elif not isinstance(node, HasFields):
         for child in child_types(node):
             yield from _custom_types(child, subject)
 
 
-def _remedy_for(kind: type) -> str:
+def remedy_for(kind: type) -> str:
+    """Say what to store instead of an object of this class."""
     package = kind.__module__.partition(".")[0]
     if package in {*sys.stdlib_module_names, "wraft"} - {"__main__"}:
         return _REPLACEMENTS.get(kind.__name__, "use plain data, such as strings, lists and dicts")

@@ -7,12 +7,12 @@ import ast
 import inspect
 import re
 import textwrap
-from collections import deque
+from collections import Counter, OrderedDict, defaultdict, deque
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import Field, is_dataclass
 from functools import cache
-from typing import Any, Final, get_origin, get_type_hints
+from typing import Any, Final, cast, get_origin, get_type_hints
 
 import msgspec
 
@@ -22,6 +22,7 @@ from wraft.core._commands.problems import (
     field_hints,
     invalid_state,
     is_storable,
+    remedy_for,
     type_problems,
 )
 from wraft.core._context import Context
@@ -50,6 +51,7 @@ def state_problems(state: State, *, may_have_data: bool) -> list[Problem]:
     problems = list(_declaration_problems(state))
     if _is_record(type(state)) and not isinstance(state, SnapshotState):
         problems += _value_problems(state, may_have_data=may_have_data)
+        problems += _undeclared_fields(type(state), getattr(state, "__dict__", {}))
     return problems
 
 
@@ -66,7 +68,8 @@ def _declaration_problems(state: State) -> Iterator[Problem]:
         yield from _attribute_problems(kind, attributes)
         yield from _field_problems(kind)
     for owner, name in _class_data(kind):
-        if name not in attributes:
+        is_future_field = name in field_hints(owner) and not isinstance(state, SnapshotState)
+        if name not in attributes and not (is_future_field and not _is_record(kind)):
             yield Problem(
                 owner,
                 name,
@@ -105,7 +108,10 @@ def _attribute_problems(kind: type, attributes: dict[str, object]) -> Iterator[P
         if attributes:
             fields = ", ".join(attributes)
             message += f", and replace __init__ with an annotation and a default for {fields}"
+        if kind.__init__ is not object.__init__ and inspect.signature(kind).parameters:  # type: ignore[misc]  # It is only compared.
+            message += f". Start it as {name}(), and pass those arguments to a command instead"
         yield Problem(kind, "", message)
+        yield from _undeclared_fields(kind, attributes)
         yield from _future_field_problems(kind, attributes)
 
 
@@ -122,16 +128,43 @@ def _future_field_problems(kind: type, attributes: dict[str, object]) -> Iterato
 def _hints_in_init(kind: type) -> dict[str, Any]:
     """Return the annotations in statements such as ``self.best: dict[str, Score] = {}``."""
     hints = {}
-    with suppress(OSError, TypeError, SyntaxError):  # It has no source.
-        for node in ast.walk(ast.parse(textwrap.dedent(inspect.getsource(kind)))):
-            if isinstance(node, ast.AnnAssign) and isinstance(node.target, ast.Attribute):
-                annotations = {"": ast.unparse(node.annotation)}
-                holder = type(
-                    "", (), {"__module__": kind.__module__, "__annotations__": annotations}
-                )
-                with suppress(Exception):  # Python never evaluates it, so it may be anything.
-                    hints[node.target.attr] = get_type_hints(holder)[""]
+    for _, node in _nodes_in_methods(kind):
+        if isinstance(node, ast.AnnAssign) and isinstance(node.target, ast.Attribute):
+            annotations = {"": ast.unparse(node.annotation)}
+            holder = type("", (), {"__module__": kind.__module__, "__annotations__": annotations})
+            with suppress(Exception):  # Python never evaluates it, so it may be anything.
+                hints[node.target.attr] = get_type_hints(holder)[""]
     return hints
+
+
+def _undeclared_fields(kind: type, attributes: dict[str, object]) -> Iterator[Problem]:
+    """Yield each attribute that a method assigns, but that a snapshot would not contain."""
+    declared = {*attributes, *field_hints(kind), *dir(kind)}
+    for method, node in _nodes_in_methods(kind):
+        match node:
+            case ast.Attribute(ast.Name("self"), name, ast.Store()) if name not in declared:
+                declared.add(name)
+                message = f"{kind.__name__}.{method} assigns self.{name}, which is not a field"
+                yield Problem(
+                    kind, method, f"{message}: declare it with an annotation and a default"
+                )
+
+
+@cache
+def _nodes_in_methods(kind: type) -> list[tuple[str, ast.AST]]:
+    """Return the assignments and their targets in a class's methods, with the method's name."""
+    try:
+        (definition,) = ast.parse(textwrap.dedent(inspect.getsource(kind))).body
+    except (OSError, TypeError, SyntaxError):  # It has no source.
+        return []
+    methods = [node for node in ast.iter_child_nodes(definition) if type(node) is ast.FunctionDef]
+    return [
+        (method.name, node)
+        for method in methods
+        if not any(isinstance(node, ast.ClassDef) for node in ast.walk(method))  # another `self`
+        for node in ast.walk(method)
+        if isinstance(node, ast.AnnAssign | ast.Attribute)
+    ]
 
 
 @cache
@@ -239,7 +272,8 @@ def _is_constant(owner: type, name: str) -> bool:
 
 def _value_problems(state: State, *, may_have_data: bool) -> Iterator[Problem]:
     kind = type(state)
-    if _field_problems(kind):
+    if (defaults := list(_unstorable_defaults(kind))) or _field_problems(kind):
+        yield from defaults
         yield from _wrong_values(state)
         return
     try:
@@ -253,9 +287,43 @@ def _value_problems(state: State, *, may_have_data: bool) -> Iterator[Problem]:
                 kind,
                 name,
                 f"{kind.__name__}.{name} differs from that of a new {kind.__name__}(), but all "
-                "members must start from the same data. Create a new State for each start, and "
-                "give it its first data through constant defaults or a command",
+                f"members must start from the same data. Pass a new {kind.__name__}() without "
+                "arguments, and give it its first data through constant defaults or a command",
             )
+
+
+def _unstorable_defaults(kind: type) -> Iterator[Problem]:
+    """Yield the defaults, anywhere in this type, that break their annotation."""
+    for node in types_in(kind):
+        if not isinstance(node, HasFields):
+            continue
+        owner = get_origin(node.cls) or node.cls
+        for field in node.fields:
+            is_checked_by_value = owner is kind and field.default is None
+            if not is_checked_by_value and (found := _wrong_default(field)):
+                yield Problem(owner, field.name, f"{owner.__name__}.{field.name} {found}")
+
+
+def _wrong_default(field: msgspec.inspect.Field) -> str:
+    options = getattr(field.type, "types", [field.type])
+    if field.default is None and not any(map(_may_be_none, options)):
+        return "has the default None: add `| None` to its annotation"
+    is_container = isinstance(field.type, msgspec.inspect.DictType | msgspec.inspect.ListType)
+    if is_container and callable(field.default_factory):
+        made = type(field.default_factory())
+        if made in (defaultdict, Counter, OrderedDict, deque):
+            return f"uses {made.__name__}, which cannot be stored or sent: {remedy_for(made)}"
+    return ""
+
+
+def _may_be_none(node: msgspec.inspect.Type) -> bool:
+    match node:
+        case msgspec.inspect.Metadata(type=inner):
+            return any(map(_may_be_none, getattr(inner, "types", [inner])))
+        case msgspec.inspect.LiteralType(values=values):
+            return None in cast("tuple[object, ...]", values)
+    kinds = msgspec.inspect.NoneType, msgspec.inspect.AnyType, msgspec.inspect.CustomType
+    return isinstance(node, kinds)
 
 
 def _wrong_values(state: State) -> Iterator[Problem]:

@@ -19,7 +19,11 @@ _CLOCK: Final = (
     "{state} uses {name}, which differs between members. Give the command `context: Context` as "
     "its first parameter, and use `context.now` (Unix seconds)"
 )
-_DATE: Final = f"{_CLOCK}, as in `datetime.fromtimestamp(context.now, UTC)`"
+_DATE: Final = f"{_CLOCK}, as in `datetime.fromtimestamp(context.now, UTC)`, or its `.date()`"
+_ZONE: Final = (
+    "{state} uses {name} without a time zone, and each member may have another. Write "
+    "`datetime.fromtimestamp(context.now, UTC)`, and give your other datetimes the zone UTC too"
+)
 _RANDOM: Final = (
     "{state} uses {name}, which differs between members. Give the command `context: Context` as "
     "its first parameter, and use `context.random`"
@@ -168,8 +172,7 @@ class _Search:
             if target == "sqlite3.connect" and _is_in_memory(node):
                 return
             self._note_construction(node, target or ast.unparse(node.func))
-            if _writes_a_file(node) and "open" not in self._functions:
-                yield Effect(place.path, place.statement, node, "a file", _EFFECT)
+            yield from self._check_arguments(place, node, target)
         if isinstance(node, ast.Name | ast.Attribute):
             target = _resolve(node, imports, variables)
             if target in _MESSAGES:
@@ -183,6 +186,12 @@ class _Search:
                 for child in value if isinstance(value, list) else [value]:
                     if isinstance(child, ast.AST):
                         yield from self._visit(place, child, variables)
+
+    def _check_arguments(self, place: _Place, call: ast.Call, target: str) -> Iterator[Effect]:
+        if target.startswith("datetime.") and _uses_local_time(call):
+            yield Effect(place.path, place.statement, call, target, _ZONE)
+        if _writes_a_file(call) and "open" not in self._functions:
+            yield Effect(place.path, place.statement, call, "a file", _EFFECT)
 
     def _advice(self, place: _Place, target: str) -> str:
         is_in_state = getattr(place.statement, "name", "") == self._state
@@ -232,6 +241,13 @@ def _is_in_memory(call: ast.Call) -> bool:
     return any(
         isinstance(node, ast.Constant) and node.value == ":memory:" for node in ast.walk(call)
     )
+
+
+def _uses_local_time(call: ast.Call) -> bool:
+    match call:
+        case ast.Call(ast.Attribute(attr="fromtimestamp"), [argument], []):
+            return not isinstance(argument, ast.Starred)
+    return False
 
 
 def _writes_a_file(call: ast.Call) -> bool:

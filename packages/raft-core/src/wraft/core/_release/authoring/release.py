@@ -31,7 +31,7 @@ from wraft.core._release.catalog import (
     release_name,
 )
 from wraft.core._release.fingerprint import Code, module_of
-from wraft.core._release.rules import release_problems
+from wraft.core._release.rules import check_state, release_problems
 from wraft.core._sources import RELEASES, sources_of
 from wraft.core._types import Release
 from wraft.core._values.equality import difference
@@ -55,7 +55,7 @@ def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> N
     if (code := releases.code) is None:
         raise ReleaseError(f"{title} must be a top-level class in a source file")
     try:
-        check_class(state)
+        check_state(state, may_have_data=True)
     except InvalidState as error:
         raise ReleaseError(str(error)) from None
     _check_initial_state(state)
