@@ -310,9 +310,10 @@ def _wrong_default(field: msgspec.inspect.Field) -> str:
         return "has the default None: add `| None` to its annotation"
     is_container = isinstance(field.type, msgspec.inspect.DictType | msgspec.inspect.ListType)
     if is_container and callable(field.default_factory):
-        made = type(field.default_factory())
-        if made in (defaultdict, Counter, OrderedDict, deque):
-            return f"uses {made.__name__}, which cannot be stored or sent: {remedy_for(made)}"
+        with suppress(Exception):  # It fails again, with its traceback, where it is really used.
+            made = type(field.default_factory())
+            if made in (defaultdict, Counter, OrderedDict, deque):
+                return f"uses {made.__name__}, which cannot be stored or sent: {remedy_for(made)}"
     return ""
 
 

@@ -36,6 +36,10 @@ _DEFAULT: Final = (
     "{state} uses {name} in a default, but all members must start from the same data. Give it "
     "constant defaults, and set the value in a command"
 )
+_MIGRATION: Final = (
+    "{state} uses {name} in a migration, but all members must get the same result. Use a constant, "
+    "or compute the value from the data"
+)
 _EFFECT: Final = (
     "{state} uses {name}, but each command runs several times, and again after a restart, so its "
     "effect would be repeated. Keep the data in the State's fields, and let your program react to "
@@ -194,6 +198,8 @@ class _Search:
             yield Effect(place.path, place.statement, call, "a file", _EFFECT)
 
     def _advice(self, place: _Place, target: str) -> str:
+        if getattr(place.node, "name", "").startswith("migrate") and target not in _EFFECTS:
+            return _MIGRATION
         is_in_state = getattr(place.statement, "name", "") == self._state
         is_default = isinstance(place.node, ast.AnnAssign) and is_in_state
         return _DEFAULT if is_default and target not in _EFFECTS else _MESSAGES[target]

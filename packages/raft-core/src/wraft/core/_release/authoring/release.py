@@ -12,7 +12,7 @@ from pathlib import Path
 from types import FunctionType
 from typing import Any, Literal
 
-from wraft.core._commands import check_class, invalid_state
+from wraft.core._commands import check_class, invalid_state, state_problems
 from wraft.core._release.authoring import ReleaseError, Say
 from wraft.core._release.authoring.compatibility import Loaded, check_app_name, check_migration
 from wraft.core._release.authoring.folder import (
@@ -31,7 +31,7 @@ from wraft.core._release.catalog import (
     release_name,
 )
 from wraft.core._release.fingerprint import Code, module_of
-from wraft.core._release.rules import check_state, release_problems
+from wraft.core._release.rules import release_problems
 from wraft.core._sources import RELEASES, sources_of
 from wraft.core._types import Release
 from wraft.core._values.equality import difference
@@ -54,10 +54,8 @@ def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> N
     folder, home = _place_of(kind)
     if (code := releases.code) is None:
         raise ReleaseError(f"{title} must be a top-level class in a source file")
-    try:
-        check_state(state, may_have_data=True)
-    except InvalidState as error:
-        raise ReleaseError(str(error)) from None
+    if problems := [*state_problems(state, may_have_data=True), *release_problems(kind, code)]:
+        raise ReleaseError(str(invalid_state(kind, problems)))
     _check_initial_state(state)
     _check_not_moved(releases, folder, home)
     if not releases.all:
@@ -201,12 +199,12 @@ def check_releasable(kind: type) -> None:
     """
     releases = Releases(kind)
     if releases.code is not None:
+        if problems := list(release_problems(kind, releases.code)):
+            raise ReleaseError(str(invalid_state(kind, problems)))
         _check_copy(kind, releases.code, releases.files())
 
 
 def _check_copy(kind: type, code: Code, files: Mapping[str, str]) -> None:
-    if problems := list(release_problems(kind, code)):
-        raise ReleaseError(str(invalid_state(kind, problems)))
     with tempfile.TemporaryDirectory() as scratch:
         write_files(Path(scratch), files)
         copy = Copy(Path(scratch), _place_of(kind)[1])
