@@ -63,9 +63,12 @@ WITH_LOGGING = (
 
 WITH_IMPORTS = (
     "_commands.problems",
+    "_commands.validation",
     "_release.catalog",
+    "_release.effects",
     "_release.fingerprint",
     "_release.rules",
+    "_release.syntax",
     "_sources",
 )
 """Pure modules that may find and import code, which is the same in every run."""
@@ -124,7 +127,7 @@ def _may_import(module: str, name: str) -> bool:
             return attribute == "Random"
         case ["datetime" | "gc" | "sys" | "uuid", *_] if module in WITH_INTROSPECTION:
             return True
-        case ["ast" | "importlib" | "pathlib" | "sys", *_]:
+        case ["ast" | "importlib" | "pathlib" | "shlex" | "sys" | "textwrap", *_]:
             return module in WITH_IMPORTS
         case ["traceback", "clear_frames"]:
             return module == "_commands.outcomes"

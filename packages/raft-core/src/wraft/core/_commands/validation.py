@@ -108,6 +108,8 @@ def _attribute_problems(kind: type, attributes: dict[str, object]) -> Iterator[P
         if attributes:
             fields = ", ".join(attributes)
             message += f", and replace __init__ with an annotation and a default for {fields}"
+        if any(isinstance(value, list | dict | set) and value for value in attributes.values()):
+            message += ". Write a non-empty default as msgspec.field(default_factory=lambda: ...)"
         if kind.__init__ is not object.__init__ and inspect.signature(kind).parameters:  # type: ignore[misc]  # It is only compared.
             message += f". Start it as {name}(), and pass those arguments to a command instead"
         yield Problem(kind, "", message)

@@ -11,7 +11,6 @@ from collections.abc import Callable, Collection
 from contextlib import suppress
 from copy import deepcopy
 from functools import cache, partial
-from pathlib import PurePath
 from typing import Any, Final
 
 import msgspec
@@ -375,7 +374,7 @@ def _describe(command: object) -> str:
     if not isinstance(command, Call):
         return name
     code = inspect.unwrap(command.__command__.function).__code__
-    return f"{name} ({PurePath(code.co_filename).name}, line {code.co_firstlineno})"
+    return f"{name} ({inspect.getmodulename(code.co_filename)}.py, line {code.co_firstlineno})"
 
 
 def _without_result(reason: str) -> Outcome:

@@ -58,7 +58,9 @@ class Difference(NamedTuple):
     """A difference, such as "Shop.items['tea'] is 1, but 2", and how to avoid it when encoding."""
 
     text: str
-    remedy: str = "Give each value exactly the type of its annotation"
+    remedy: str = (
+        "Give each value exactly the type of its annotation, and only JSON's types for Any"
+    )
 
 
 def state_difference(one: Any, other: Any) -> str | None:
