@@ -44,6 +44,14 @@ class Shop(Struct):
     @query
     def age(self) -> float:
         return stamp()
+
+    @query
+    def now(self) -> float:
+        return time.time()
+
+    @query
+    def count(self) -> float:
+        return random.random()
 """
 _numbers = count()
 
@@ -86,6 +94,9 @@ def error_of(shop: Any) -> str:
         ("date.today()", "date.today()", "datetime.fromtimestamp(context.now, UTC)"),
         ("date.fromtimestamp(0)", "fromtimestamp", "datetime.fromtimestamp(context.now, UTC)"),
         ("random.random()", "random.random()", "context.random"),
+        ("random.Random().random()", "random.Random()", "context.random"),
+        ("self.now()", "return time.time()", "context.now"),
+        ("time.gmtime()", "time.gmtime()", "context.now"),
         ("choice('ab')", "choice('ab')", "context.random"),
     ],
 )
@@ -114,6 +125,8 @@ def test_the_error_names_the_line_and_a_remedy_that_works(
         ("order.id", "order: Order | None = None"),
         ("Order('given').id + Order(id='given').id", ""),
         ("choice", "choice: int = 1"),
+        ("context.now + self.orders.count('a')", "context: Context"),
+        ("time.strftime('%Y', time.gmtime(0))", ""),
         ("random.Random(1).random()", ""),
         ("datetime.fromtimestamp(0, UTC)", ""),
     ],
@@ -137,6 +150,7 @@ def save():
         (WRITES_A_ROW, "save()"),
         ("", "open('orders.txt', 'a').write('one')"),
         ("", "Path('orders.txt').write_text('one')"),
+        ("", "Path('orders.txt').open('a').write('one')"),
         ("from prometheus_client import Counter\nSOLD = Counter('sold', '')", "SOLD.inc()"),
     ],
 )

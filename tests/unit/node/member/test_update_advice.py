@@ -396,6 +396,37 @@ async def test_merged_branches_convert_the_data_exactly_once(
     assert await project.pay(0) == 300
 
 
+def with_steps(*steps: tuple[int, str]) -> str:
+    """Return a State whose `migrate` runs `balance OPERATION` for the data before each release."""
+    lines = [f"if version < {number}: data['balance'] {operation}" for number, operation in steps]
+    return EUROS + "\n        ".join([MIGRATE.partition("\n        if")[0], *lines, "return data"])
+
+
+@pytest.mark.parametrize("is_longer_deployed", [False, True])
+async def test_the_steps_of_both_branches_run_even_if_one_made_two_releases(
+    project: Project, is_longer_deployed: bool
+) -> None:
+    shorter, longer = [(2, "+= 10")], [(2, "+= 200"), (3, "+= 3000")]
+    deployed, other = (longer, shorter) if is_longer_deployed else (shorter, longer)
+    project.release(EUROS)
+    await project.pay(1)
+    project.release(*(with_steps(*other[: end + 1]) for end in range(len(other))))
+    hidden = [copy.rename(project.folder / copy.name) for copy in project.releases.glob("r[23]_*")]
+    project.release(*(with_steps(*deployed[: end + 1]) for end in range(len(deployed))))
+    await project.pay(0)
+    for copy in hidden:
+        copy.rename(project.releases / copy.name)
+
+    project.edit(with_steps(*shorter, *longer))
+    options = re.findall(r"`(--discard [^`]+)`", project.run(f"wraft release {STATE}").error)
+    (discard,) = [option for option in options if hidden[0].name in option]
+    refused = project.run(f"wraft release {STATE} {discard}")
+    number = len(deployed) + 2
+    assert f"write `version < {number}`" in refused.error
+    project.release(with_steps(*deployed, *((number, operation) for _, operation in other)))
+    assert await project.pay(0) == 3211
+
+
 async def test_a_state_that_moves_into_a_package_takes_its_releases_along(project: Project) -> None:
     project.release(EUROS)
     await project.pay(3)

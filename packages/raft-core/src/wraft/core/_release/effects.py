@@ -3,16 +3,18 @@
 Every member runs each command, several times, and again when it replays its log. So a clock makes
 the members differ, and a write to a database is repeated.
 
-The search goes by names, and follows each function that a command mentions. A query may therefore
-use a clock, and so may the default of an argument, which its caller computes. What the search
-misses, ``StateChecks`` and the comparison of digests find at run time.
+The search goes by names, and follows each function that a command evidently uses. A query may
+therefore use a clock, and so may the default of an argument, which its caller computes. What the
+search misses, ``StateChecks`` and the comparison of digests find at run time.
 """
 
 import ast
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
+from random import Random
 from typing import Final, NamedTuple
 
+from wraft.core._context import Context
 from wraft.core._release.syntax import imports_of, is_command, is_logging
 
 _CLOCK: Final = (
@@ -87,10 +89,20 @@ _MESSAGES: Final = {
     **dict.fromkeys(_EFFECTS, _EFFECT),
 }
 
+_IMPLICIT: Final = {
+    **dict.fromkeys(["random.Random", *_names("time", "gmtime localtime ctime asctime")], 0),
+    "time.strftime": 1,
+}
+"""Functions that fall back on the clock or on entropy if they get only this many arguments."""
+
 _HOOKS: Final = frozenset(
     {"migrate", "migrate_command", "on_forced_recovery", "state_size", "grows_with"}
 )
 """The methods of a State that members call besides its commands."""
+_AMBIGUOUS: Final = frozenset(
+    name for kind in (list, dict, set, str, Random, Context) for name in dir(kind)
+)
+"""Attributes that probably do not mean one of the author's methods."""
 _FOR_DISPLAY: Final = frozenset({"__repr__", "__str__", "__format__"})
 
 
@@ -183,24 +195,47 @@ class _Search:
                 yield Effect(place.path, place.statement, node, target, self._advice(place, target))
                 return
             if isinstance(node, ast.Attribute) or node.id not in variables:
-                name = (target or ast.unparse(node)).rpartition(".")[2]
-                self._pending += self._functions.pop(name, ())
+                self._follow(place, node, target)
         for field, value in ast.iter_fields(node):
             if field not in ("annotation", "returns"):
                 for child in value if isinstance(value, list) else [value]:
                     if isinstance(child, ast.AST):
                         yield from self._visit(place, child, variables)
 
+    def _follow(self, place: _Place, node: ast.Name | ast.Attribute, target: str) -> None:
+        """Search the functions that a name stands for. If in doubt, leave them out."""
+        if target and not target.startswith("."):  # The author's modules have relative names.
+            return
+        name = (target or ast.unparse(node)).rpartition(".")[2]
+
+        def is_meant(function: _Place) -> bool:
+            if function.node is function.statement:
+                return isinstance(node, ast.Name) or bool(target)
+            if isinstance(node, ast.Name):
+                return False
+            owner, receiver = _class_of(function), ast.unparse(node.value)
+            if receiver in ("self", "cls", "super()"):
+                return owner != self._state or _class_of(place) == self._state
+            return receiver == owner or (owner != self._state and name not in _AMBIGUOUS)
+
+        meant = list(filter(is_meant, self._functions.get(name, ())))
+        self._pending += meant
+        for function in meant:
+            self._functions[name].remove(function)
+
     def _check_arguments(self, place: _Place, call: ast.Call, target: str) -> Iterator[Effect]:
         if target.startswith("datetime.") and _uses_local_time(call):
             yield Effect(place.path, place.statement, call, target, _ZONE)
+        if len(call.args) + len(call.keywords) == _IMPLICIT.get(target):
+            message = _RANDOM if target.startswith("random.") else _DATE
+            yield Effect(place.path, place.statement, call, target, message)
         if _writes_a_file(call) and "open" not in self._functions:
             yield Effect(place.path, place.statement, call, "a file", _EFFECT)
 
     def _advice(self, place: _Place, target: str) -> str:
         if getattr(place.node, "name", "").startswith("migrate") and target not in _EFFECTS:
             return _MIGRATION
-        is_in_state = getattr(place.statement, "name", "") == self._state
+        is_in_state = _class_of(place) == self._state
         is_default = isinstance(place.node, ast.AnnAssign) and is_in_state
         return _DEFAULT if is_default and target not in _EFFECTS else _MESSAGES[target]
 
@@ -214,6 +249,10 @@ class _Search:
             if field not in given and position >= len(call.args):
                 self._pending.append(place)
                 del factories[field]
+
+
+def _class_of(place: _Place) -> str:
+    return place.statement.name if isinstance(place.statement, ast.ClassDef) else ""
 
 
 def _has_factory(field: ast.AST) -> bool:
@@ -262,4 +301,6 @@ def _writes_a_file(call: ast.Call) -> bool:
             return True
         case ast.Call(ast.Name("open"), [_, ast.Constant(str(mode)), *_]):
             return "r" not in mode
+        case ast.Call(ast.Attribute(attr="open"), [ast.Constant("a" | "ab" | "w" | "wb"), *_]):
+            return True
     return False

@@ -1,6 +1,7 @@
 """Saves a State's code as a release, after checking that the copy behaves like the original."""
 
 import importlib
+import inspect
 import pkgutil
 import re
 import shlex
@@ -57,7 +58,7 @@ def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> N
     if problems := [*state_problems(state, may_have_data=True), *release_problems(kind, code)]:
         raise ReleaseError(str(invalid_state(kind, problems)))
     _check_initial_state(state)
-    _check_not_moved(releases, folder, home)
+    _check_not_moved(kind, releases, folder, home)
     if not releases.all:
         _check_not_renamed(state, copies_in(folder, home))
     amends = _edited(releases, may_be_edited=mode == "amend")
@@ -146,16 +147,17 @@ def _check_not_renamed(state: Any, others: Mapping[Release, Copy]) -> None:
             check_app_name(app, type(state))
 
 
-def _check_not_moved(releases: Releases, folder: Path, home: str) -> None:
+def _check_not_moved(kind: type, releases: Releases, folder: Path, home: str) -> None:
     """Refuse to start again at release 1 if the State has left its releases behind."""
-    package = folder.parent
-    root = package.parent if (package / "__init__.py").exists() else package
-    roots = {root, root.parent if root.name == "src" else root, root / "src"}
+    file = Path(inspect.getfile(kind)).resolve()
+    root = file.parents[kind.__module__.count(".") + (file.stem == "__init__")]
+    is_project = (root / "pyproject.toml").exists() or (root / ".git").exists()
+    roots = {root, root / "src", root.parent if root.name == "src" and not is_project else root}
     nearby = {
         other for place in roots for other in (place / RELEASES, *place.glob(f"*/{RELEASES}"))
     }
     known = {*map(release_name, releases.all), *discarded_in(folder)}
-    for other in sorted(nearby - {folder}):
+    for other in sorted(nearby - {folder.resolve()}):
         left = [
             copy.folder
             for copy in copies_in(other, home).values()

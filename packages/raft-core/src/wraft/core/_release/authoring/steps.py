@@ -22,6 +22,8 @@ class _Step(NamedTuple):
     last: int
     """The highest release whose data it converts."""
     is_range: bool
+    statements: frozenset[str]
+    """The simple statements that depend on it."""
 
 
 def check_branches(releases: Mapping[str, tuple[int, type]]) -> None:
@@ -35,13 +37,29 @@ def check_branches(releases: Mapping[str, tuple[int, type]]) -> None:
     for (name, (number, kind)), (rival, (same, other)) in combinations(releases.items(), 2):
         for hook in _HOOKS if number == same else ():
             if _code_of(kind, hook) != _code_of(other, hook):
+                first, second = _branch(releases, name, rival), _branch(releases, rival, name)
                 raise ReleaseError(
                     f"Two branches each made a release {number}, and their `{hook}` differs, so "
                     "existing data could be converted twice, or not at all. Say which branch was "
                     "deployed, by discarding the releases of the other: run this command again "
-                    f"with `--discard {name}` or with `--discard {rival}`. A member's data "
+                    f"with `--discard {first}` or with `--discard {second}`. A member's data "
                     "directory has the deployed one in its _releases folder"
                 )
+
+
+def _branch(releases: Mapping[str, tuple[int, type]], name: str, rival: str) -> str:
+    """Name a release, and the later ones that have its steps instead of its rival's."""
+    number = releases[name][0]
+
+    def steps(release: str) -> list[frozenset[str]]:
+        return [_statements(releases[release][1], hook, number - 1) for hook in _HOOKS]
+
+    later = [
+        other
+        for other in releases
+        if releases[other][0] > number and steps(other) == steps(name) != steps(rival)
+    ]
+    return " --discard ".join([name, *later])
 
 
 def check_steps(kind: type, number: int, earlier: Sequence[tuple[int, type]]) -> None:
@@ -66,6 +84,8 @@ def check_steps(kind: type, number: int, earlier: Sequence[tuple[int, type]]) ->
                     f"that step. To convert its data too, write `version < {skipped[0] + 1}`. If "
                     "the step is only for older data, compare with `==` or `in` instead"
                 )
+            if step.is_range:
+                _check_not_extended(kind, hook, step, earlier)
     previous = [old for version, old in earlier if version == earlier[0][0]]
     converted_commands = any(hasattr(one, "migrate_command") for one in previous)
     if converted_commands and not hasattr(kind, "migrate_command"):
@@ -96,6 +116,26 @@ def converts_again(hook: str, number: int) -> ReleaseError:
     )
 
 
+def _check_not_extended(
+    kind: type, hook: str, step: _Step, earlier: Sequence[tuple[int, type]]
+) -> None:
+    """Refuse additions to a step that has already run, which is what a merge produces."""
+    statements = _statements(kind, hook, step.last)
+    for version, old in earlier:
+        if version > step.last and (known := _statements(old, hook, step.last)) < statements:
+            raise ReleaseError(
+                f"`{min(statements - known)}` in {kind.__name__}.{hook} skips release {version}, "
+                f"which has `{step.text}` without it. To convert its data too, move the new "
+                f"statements into a step of their own, and write `version < {version + 1}`. If "
+                "they are only for older data, compare with `==` or `in` instead"
+            )
+
+
+def _statements(kind: type, hook: str, last: int) -> frozenset[str]:
+    steps = (step for step in _steps_of(kind, hook) if step.is_range and step.last == last)
+    return frozenset(statement for step in steps for statement in step.statements)
+
+
 def _bounds(kind: type, hook: str) -> set[int]:
     return {step.last for step in _steps_of(kind, hook)}
 
@@ -117,6 +157,12 @@ def _steps_of(kind: type, hook: str) -> list[_Step]:
     if (tree := _tree_of(kind, hook)) is None:
         return []
     version = list(inspect.signature(getattr(kind, hook)).parameters)[-1]
+    bodies = {
+        condition: node.body
+        for node in ast.walk(tree)
+        if isinstance(node, ast.If)
+        for condition in ast.walk(node.test)
+    }
     steps = []
     for node in ast.walk(tree):
         match node:
@@ -126,5 +172,16 @@ def _steps_of(kind: type, hook: str) -> list[_Step]:
                 [ast.Constant(int(limit))],
             ) if name == version:
                 last = limit - 1 if isinstance(sign, ast.Lt) else limit
-                steps.append(_Step(ast.unparse(node), last, not isinstance(sign, ast.Eq)))
+                statements = _simple_statements(bodies.get(node, []))
+                is_range = not isinstance(sign, ast.Eq)
+                steps.append(_Step(ast.unparse(node), last, is_range, statements))
     return steps
+
+
+def _simple_statements(body: list[ast.stmt]) -> frozenset[str]:
+    nodes = (node for statement in body for node in ast.walk(statement))
+    return frozenset(
+        ast.unparse(node)
+        for node in nodes
+        if isinstance(node, ast.stmt) and not hasattr(node, "body")
+    )
