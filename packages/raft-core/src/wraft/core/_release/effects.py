@@ -226,7 +226,8 @@ class _Search:
     def _check_arguments(self, place: _Place, call: ast.Call, target: str) -> Iterator[Effect]:
         if target.startswith("datetime.") and _uses_local_time(call):
             yield Effect(place.path, place.statement, call, target, _ZONE)
-        if len(call.args) + len(call.keywords) == _IMPLICIT.get(target):
+        is_unpacked = any(isinstance(argument, ast.Starred) for argument in call.args)
+        if len(call.args) + len(call.keywords) == _IMPLICIT.get(target) and not is_unpacked:
             message = _RANDOM if target.startswith("random.") else _DATE
             yield Effect(place.path, place.statement, call, target, message)
         if _writes_a_file(call) and "open" not in self._functions:
