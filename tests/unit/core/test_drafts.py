@@ -333,7 +333,7 @@ class Board(Struct):
 
     @command
     def roll(self) -> None:
-        self.index["die"] = Card(str(Random().random()))
+        self.index["die"] = Card(str(Random(None).random()))
 
 
 async def test_a_bad_value_fails_the_command_that_stored_it() -> None:
