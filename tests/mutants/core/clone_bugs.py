@@ -105,7 +105,7 @@ CLONE_BUGS = (
     ),
     Bug(
         "two clones with equal random generators have equal nonces",
-        "__aenter__",
+        "_start",
         "restored, token_hex(8)",
         'restored, f"{int(self._rng.random() * 2**64):016x}"',
         (),

@@ -37,7 +37,7 @@ class Transport(Protocol):
     A slow or frozen peer must not hinder the others, so peers must not share the limit of a send
     buffer or wait for each other's handshakes.
 
-    ``TransportConformance`` checks this by cutting and stalling the ``socket.socket`` objects that
+    ``TransportConformance`` checks this by cutting and stalling the Python sockets that
     a transport opens. It cannot reach the connections of a C library, uvloop or a browser.
 
     A transport that runs where the member may leave at any time, such as in a browser window, sets
