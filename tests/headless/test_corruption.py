@@ -19,6 +19,8 @@ import random
 from msgspec import Struct
 from wraft.core import Context
 
+hidden_random = random  # An assignment hides it from the check at the start.
+
 class Words(Struct):
     words: set[str] = set()
     luck: float = 0.0
@@ -27,7 +29,7 @@ class Words(Struct):
         # This stands for a dependency that changes, which no check of the State's code can see.
         self.words.update(text.split(vars(os)["environ"].get("WORD_SEPARATOR")))
         if text == "dice":
-            self.luck = random.random()
+            self.luck = hidden_random.random()
         return self.luck
 """
 

@@ -122,6 +122,13 @@ def test_three_windows_follow_the_code_and_keep_their_data(
     app.edit("page.py", "def view", "def view(")
     expect(alert).to_be_hidden()
 
+    app.edit("state.py", "from msgspec", "import random\nfrom msgspec")
+    app.edit("state.py", "Item(text.strip())", "Item(text + str(random.random()))")
+    alert = error(first, "uses random.random")
+    expect(alert).to_contain_text(re.compile(r"state\.py:\d+"))
+    app.edit("state.py", "Item(text + str(random.random()))", "Item(text.strip())")
+    expect(alert).to_be_hidden()
+
     # A stored item has a text, so it no longer fits.
     app.edit("state.py", "    text: str", "    text: int")
     alert = error(first, "stored data does not fit the new code")

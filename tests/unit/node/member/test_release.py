@@ -62,7 +62,7 @@ def test_the_data_directory_has_the_code_from_before_an_edit(
     script.write_text(SCRIPT.replace("+= 1", "+= 10").replace("total", "count"))
     if released_the_edit:
         assert "made release 1" in run("-m wraft release shop:Shop")
-    assert "`wraft release shop:Shop --from DATA_DIR`" in run(f"shop.py {key} 1")
+    assert "`wraft release shop:Shop --from data`" in run(f"shop.py {key} 1")
     said = run("-m wraft release shop:Shop --from data")
     assert said.count("restored") == 1
     assert "can no longer call the query `total`" in said

@@ -118,53 +118,53 @@ class Sharing:
         if not self._runs:
             self._states.add(id(state))
 
+        apply_and_detach = self._detaching(apply, state, repeats=repeats)
+
+        def repeat(command: Any, context: Context) -> Any:
+            if type(command) in self._storing:
+                return apply_and_detach(command, context)
+            return apply(command, context)
+
+        return repeat if repeats else apply_and_detach
+
+    def _detaching(
+        self, apply: Callable[[Any, Context], Any], state: State, *, repeats: bool
+    ) -> Callable[[Any, Context], Any]:
+        """Return an ``apply`` that detaches each global to which a command adds a reference."""
+
         def apply_and_detach(command: Any, context: Context) -> Any:
-            if repeats and type(command) not in self._storing:
-                return apply(command, context)
+            kind = type(command)
+            with_large = self._storing.get(kind) or (not repeats and self._is_sampled(kind))
+            self._globals.search_caches(with_large=with_large)
+            objects = self._globals.objects(with_large=with_large)
             # Garbage can refer to a global too, and freeing it would offset a new reference.
             was_enabled = gc.isenabled()
             gc.disable()
+            references = References(objects)
             try:
-                return self._apply_and_count(apply, state, command, context, repeats=repeats)
+                result = apply(command, context)
+                if result is not None and references.have_grown():
+                    result = copy_of(result)
+            except Exception as error:
+                if references.have_grown():
+                    clear_locals(error)
+                raise
             finally:
-                if was_enabled:
-                    gc.enable()
+                try:
+                    cached = self._globals.search_caches(with_large=with_large)
+                    has_stored = cached or references.have_grown()
+                    is_stored_twice = has_stored and self._detach(state, kind, references, cached)
+                finally:
+                    if was_enabled:
+                        gc.enable()
+            if is_stored_twice:
+                raise ValueError(
+                    f"{kind.__name__} stores the same mutable global in two places, so a change to "
+                    f"one would also change the other. {_REMEDY}"
+                )
+            return result
 
         return apply_and_detach
-
-    def _apply_and_count(
-        self,
-        apply: Callable[[Any, Context], Any],
-        state: State,
-        command: Any,
-        context: Context,
-        *,
-        repeats: bool,
-    ) -> Any:
-        """Apply a command, and detach each global that it has added a reference to."""
-        kind = type(command)
-        with_large = self._storing.get(kind) or (not repeats and self._is_sampled(kind))
-        self._globals.search_caches(with_large=with_large)
-        references = References(self._globals.objects(with_large=with_large))
-        is_stored_twice = False
-        try:
-            result = apply(command, context)
-            if result is not None and references.have_grown():
-                result = copy_of(result)
-        except Exception as error:
-            if references.have_grown():
-                clear_locals(error)
-            raise
-        finally:
-            cached = self._globals.search_caches(with_large=with_large)
-            if cached or references.have_grown():
-                is_stored_twice = self._detach(state, kind, references, cached)
-        if is_stored_twice:
-            raise ValueError(
-                f"{kind.__name__} stores the same mutable global in two places, so a change to "
-                f"one would also change the other. {_REMEDY}"
-            )
-        return result
 
     def check(self, state: State, copies: Sequence[State]) -> None:
         """Search a State for the globals that counting has missed, and replace them with copies.

@@ -12,6 +12,8 @@ from pyodide.ffi import create_proxy
 from wraft.core import Context
 from wraft.web.app import JsElement, PageOptions, Room
 
+hidden_random = random  # An assignment hides it from the check at the start.
+
 
 class Add(msgspec.Struct, tag=True):
     """Add to the number; 13 fails, on every member alike, and 99 recurses for ever.
@@ -30,7 +32,7 @@ class Counter(msgspec.Struct):
     def apply(self, command: Add, context: Context) -> int:
         if command.amount == 13:
             raise ValueError("13 is not counted")
-        self.total += int(random.random() * 1e9) if command.amount == 77 else command.amount
+        self.total += int(hidden_random.random() * 1e9) if command.amount == 77 else command.amount
         return self.apply(command, context) if command.amount == 99 else self.total
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 import random
 import msgspec
 from wraft.core import Context
+hidden_random = random
 
 class Add(msgspec.Struct, tag=True):
     amount: int
@@ -18,5 +19,5 @@ class Counter(msgspec.Struct):
     def apply(self, command: Add, context: Context) -> int:
         if command.amount == 13:
             raise ValueError('13 is not counted')
-        self.total += int(random.random() * 1000000000.0) if command.amount == 77 else command.amount
+        self.total += int(hidden_random.random() * 1000000000.0) if command.amount == 77 else command.amount
         return self.apply(command, context) if command.amount == 99 else self.total
