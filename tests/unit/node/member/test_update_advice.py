@@ -396,6 +396,29 @@ async def test_merged_branches_convert_the_data_exactly_once(
     assert await project.pay(0) == 300
 
 
+@pytest.mark.parametrize("has_deployed_cents", [False, True])
+async def test_if_both_branches_were_deployed_a_step_can_test_the_data(
+    project: Project, has_deployed_cents: bool
+) -> None:
+    """Only the branch that counts cents has the field `unit`."""
+    cents = with_field(EUROS + MIGRATE, "unit").replace("data[", "data['unit'] = 'cent'; data[")
+    deployed, other = (cents, with_field(EUROS))[:: 1 if has_deployed_cents else -1]
+    project.release(EUROS)
+    await project.pay(3)
+    project.release(other)
+    (copy,) = project.releases.glob("r2_*")
+    on_its_branch = copy.rename(project.folder / "branch")
+    project.release(deployed)
+    await project.pay(0)
+    on_its_branch.rename(copy)
+
+    project.edit(with_field(cents))
+    assert "test the data instead" in project.run(f"wraft release {STATE}").error
+    merged = with_field(cents).replace("unit: str = ''", "unit: str = 'cent'")
+    project.release(merged.replace("version < 2", "'unit' not in data"))
+    assert await project.pay(0) == 300
+
+
 def with_steps(*steps: tuple[int, str]) -> str:
     """Return a State whose `migrate` runs `balance OPERATION` for the data before each release."""
     lines = [f"if version < {number}: data['balance'] {operation}" for number, operation in steps]

@@ -67,7 +67,9 @@ def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> N
         for one, copy in releases.copies.items()
     }
     earlier = list(saved.values())
-    check_branches({name: (loaded.number, type(loaded.state)) for name, loaded in saved.items()})
+    check_branches(
+        kind, {name: (loaded.number, type(loaded.state)) for name, loaded in saved.items()}
+    )
     for name in amends:
         check_migration(earlier, saved[name], say)
     if releases.is_released and not amends:

@@ -26,24 +26,27 @@ class _Step(NamedTuple):
     """The simple statements that depend on it."""
 
 
-def check_branches(releases: Mapping[str, tuple[int, type]]) -> None:
+def check_branches(current: type, releases: Mapping[str, tuple[int, type]]) -> None:
     """Refuse releases that have the same number, but convert data differently.
 
-    Data records only the number, so no later step could tell whether it has been converted.
+    Data records only the number, so no later step could tell whether it has been converted. A step
+    that looks at the data instead can, and is the remedy if both were deployed.
 
     :param releases: the number and the class of each, by its name
     :raises ReleaseError: merged branches have left such releases
     """
     for (name, (number, kind)), (rival, (same, other)) in combinations(releases.items(), 2):
         for hook in _HOOKS if number == same else ():
-            if _code_of(kind, hook) != _code_of(other, hook):
+            relies_on_number = _bounds(current, hook) & {number - 1, number}
+            if relies_on_number and _code_of(kind, hook) != _code_of(other, hook):
                 first, second = _branch(releases, name, rival), _branch(releases, rival, name)
                 raise ReleaseError(
                     f"Two branches each made a release {number}, and their `{hook}` differs, so "
                     "existing data could be converted twice, or not at all. Say which branch was "
                     "deployed, by discarding the releases of the other: run this command again "
                     f"with `--discard {first}` or with `--discard {second}`. A member's data "
-                    "directory has the deployed one in its _releases folder"
+                    "directory has the deployed one in its _releases folder. If both were "
+                    "deployed, keep both, and let these steps test the data instead of the version"
                 )
 
 
