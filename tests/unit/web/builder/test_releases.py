@@ -552,7 +552,7 @@ def test_the_page_must_get_each_release_and_what_it_imports(
 ) -> None:
     def check() -> None:
         house = Wheelhouse(pyodide, {"store": project.folder})
-        wheels = house.collect({project.folder / "wraft.lock": ["store"]})
+        wheels = house.collect({project.folder / "wraft.lock": ["store", "wraft-web"]})
         house.check_releases("store", project.package.parent, wheels)
 
     shutil.copy(REPOSITORY / "apps/todo/wraft.lock", project.folder)

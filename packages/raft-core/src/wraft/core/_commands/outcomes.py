@@ -8,6 +8,7 @@ words that cannot be an exception's name. Snapshots store outcomes, so none of t
 from collections.abc import Iterator
 from contextlib import suppress
 from functools import partial
+from inspect import getmodule
 from traceback import clear_frames
 from typing import Any, Final, get_type_hints
 
@@ -134,7 +135,7 @@ def _recreate(details: _Details, message: str) -> Refused:
         known += [one for one in kind.__subclasses__() if not original_module(one.__module__)]
     # The module may be `__main__` here or there. Among equals, the newest class wins.
     named = (
-        max(matches, key=lambda one: one.__module__ == (original_module(module) or module))
+        max(matches, key=partial(_preference, original_module(module) or module))
         for module, name in details.classes
         if (matches := [one for one in reversed(known) if one.__qualname__ == name])
     )
@@ -150,6 +151,11 @@ def _recreate(details: _Details, message: str) -> Refused:
         overrides |= {"__str__": lambda _: message, "__qualname__": ""}
         error.__class__ = type(kind.__name__, (kind,), overrides)
     return error
+
+
+def _preference(module: str, kind: type) -> tuple[bool, bool]:
+    """A module that has been imported several times has several classes with one name."""
+    return kind.__module__ == module, getattr(getmodule(kind), kind.__name__, None) is kind
 
 
 def _raise_lost(name: str, error: Refused) -> None:
