@@ -81,12 +81,13 @@ lan: site-tools ## serve the apps to other devices on the local network (ADDRESS
 	@exec $(BIN)/python -m tools.lan build/site build/lan $(ADDRESS:%=--address %) $(PORT:%=--port %)
 
 .PHONY: docs
-docs: python npm ## build the documentation into build/docs/index.html
+docs: python npm ## build the documentation into build/docs/index.html; SITE= also adds it to a built site
 	@echo "== Building the documentation into build/docs"
 	@rm -rf build/docs
 	@$(BIN)/python -m sphinx --quiet --fail-on-warning --keep-going --nitpicky \
 	    --jobs auto --conf-dir docs --doctree-dir build/doctrees . build/docs
 	@$(BIN)/python -m tools.visualization build/docs/visualization
+	@$(if $(SITE),rm -rf $(SITE)/docs && cp -R build/docs $(SITE)/docs)
 	@echo "== Open build/docs/index.html"
 
 ##@ Check a change

@@ -6,7 +6,6 @@ import ast
 import json
 import re
 import shutil
-from collections.abc import Iterator
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -15,7 +14,7 @@ from playwright.sync_api import BrowserContext, Route, expect
 
 from tests.browser.accessible import SHAPES, violations
 from tests.browser.cluster.window import Window
-from tests.browser.site import build_demo, build_todo
+from tests.browser.site import build_todo
 from tools.harness.demo import Demo, Server, serve
 from tools.harness.repository import ROOT
 
@@ -42,17 +41,6 @@ def source_of(command: str) -> str:
     return f"@command {ast.get_source_segment(source, node)}"
 
 
-@pytest.fixture(scope="module")
-def folder() -> Path:
-    return build_demo()
-
-
-@pytest.fixture
-def server(folder: Path) -> Iterator[Server]:
-    with serve(folder) as server:
-        yield server
-
-
 @pytest.fixture
 def demo(browser_with_workers: BrowserContext, server: Server) -> Demo:
     demo = Demo(browser_with_workers.new_page(), server.url)
@@ -74,6 +62,9 @@ def test_each_suggestion_is_confirmed_once_it_has_happened(demo: Demo, server: S
     expect(python.locator("code:visible")).to_contain_text("def add(self, title: str")
     seat = demo.race()
     demo.expect_confirmed(*SUGGESTIONS[:2])
+    loser = demo.refused_window().name
+    for window in demo.windows:
+        expect(window.panel.locator("tr.refused")).to_have_text(re.compile(f"{loser}”✗ refused$"))
     expect(python.locator("code:visible")).to_have_text(source_of("retitle"))
     for window in demo.windows:
         window.expect_saved("milk", seat)
@@ -96,14 +87,15 @@ def test_each_suggestion_is_confirmed_once_it_has_happened(demo: Demo, server: S
     second.press("Reopen")
     demo.expect_confirmed(*SUGGESTIONS[:5])
     second.expect_saved("milk", seat, "tea")
+    expect(second.panel.locator("tr.refused")).to_have_count(1)  # It has replayed its log.
 
     leader.press("Reopen")
     demo.expect_connected()
     server.stop()
-    expect(demo.summary).to_contain_text("The server is down.")
     demo.expect_confirmed(*SUGGESTIONS[:5])
-    leader.add("rice")
+    leader.add("rice")  # before the windows report that the server is down
     demo.expect_confirmed(*SUGGESTIONS)
+    expect(demo.summary).to_contain_text("The server is down.")
     for window in demo.windows:
         window.expect_saved("milk", seat, "tea", "rice")
 
@@ -141,6 +133,26 @@ def test_without_webrtc_the_server_relays_and_a_window_can_still_be_cut_off(
         window.expect_saved("tea", "milk")
 
 
+def test_a_window_that_leaves_for_another_page_loses_its_role(demo: Demo) -> None:
+    leader, *_ = demo.leader_first()
+    leader.app.locator("html").evaluate("() => { location.href = 'about:blank' }")
+    expect(leader.role).to_have_text("Not responding")
+    expect(demo.summary).to_contain_text("Two of three windows are a majority.")
+    expect(demo.page.locator(".role", has_text="Leader")).to_have_count(1)
+    leader.press("Close")
+    leader.press("Reopen")
+    demo.expect_connected()
+
+
+def test_the_front_page_links_to_the_documentation_once_the_site_has_it(
+    context: BrowserContext, server: Server
+) -> None:
+    page = context.new_page()
+    page.route("**/docs/searchindex.js", lambda route: route.fulfill(body=""))
+    page.goto(server.url)
+    expect(page.get_by_role("link", name="Documentation")).to_have_attribute("href", "docs/")
+
+
 def test_a_local_address_shows_the_site_that_is_served_now(
     browser_with_workers: BrowserContext, folder: Path, tmp_path: Path
 ) -> None:
@@ -170,6 +182,10 @@ def test_a_small_laptop_shows_each_new_item_in_all_windows(demo: Demo) -> None:
                 expect(window.app.get_by_text(f"item {shown}")).to_be_in_viewport(ratio=0.9)
     demo.page.get_by_role("button", name="Take the last seat").click()
     expect(demo.refused_window().app.get_by_text("Not saved")).to_be_in_viewport(ratio=0.9)
+    expect(demo.page.locator("#suggestions")).to_be_in_viewport(ratio=1)
+    demo.page.get_by_role("button", name="Show the Python").click()
+    demo.page.get_by_role("link", name="Licences").scroll_into_view_if_needed()
+    expect(demo.page.locator("#suggestions")).to_be_in_viewport(ratio=1)
 
 
 @pytest.mark.nightly

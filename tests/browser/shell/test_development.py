@@ -175,7 +175,7 @@ def counting(context: BrowserContext, site: Site) -> Page:
     folder = resources.files("wraft.web._tools.development")
     site.add("/windows.html", (folder / "windows.html").read_text().replace("{{name}}", "counting"))
     site.add("/dev/front.mjs", (folder / "front.mjs").read_bytes())
-    for name in "windows.css", "windows.mjs":
+    for name in "hosts.mjs", "windows.css", "windows.mjs":
         site.add(f"/dev/{name}", static_part(name))
     page = context.new_page()
     page.route(

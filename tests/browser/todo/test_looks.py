@@ -230,6 +230,16 @@ def test_no_title_is_cut_off(window: TodoWindow, width: int) -> None:
         assert window.page.evaluate(CUT_OFF) == []
 
 
+def test_a_printed_list_has_its_tick_boxes_and_no_controls(window: TodoWindow) -> None:
+    window.three_items()
+    window.page.emulate_media(media="print", color_scheme="dark")
+    label = window.page.locator(".todo-list label").first
+    expect(label).to_have_css("background-image", re.compile("svg"))
+    expect(label).to_have_css("print-color-adjust", "exact")  # Otherwise browsers leave it out.
+    expect(label).to_have_css("color", "rgb(58, 58, 58)")
+    expect(window.page.locator(".todoapp :is(.new-todo, .filters, .destroy):visible")).to_have_count(0)
+
+
 def test_the_style_is_attributed(window: TodoWindow) -> None:
     credits_ = window.page.locator("footer.info")
     expect(credits_).to_contain_text("todomvc-app-css © Sindre Sorhus, CC BY 4.0, with changes")

@@ -93,7 +93,7 @@ def test_the_standard_benchmark_scores_single_and_pipelined_writes(window: Windo
     published: list[dict[int, Score]] = []
     run_standard(window.runner, published.append)
     window.finish()
-    assert [list(scores) for scores in published] == [[], [1], [1, 256]]
+    assert [list(scores) for scores in published] == [[1], [1, 256]]
     single, pipelined = published[-1].values()
     assert single.writes_per_second == pytest.approx(1000 / single.median_ms, rel=0.05)
     assert pipelined.writes_per_second > 100 * single.writes_per_second
@@ -105,4 +105,12 @@ def test_stopping_the_standard_benchmark_skips_the_rest(window: Window) -> None:
     window.loop.run(2)
     window.runner.stop()
     window.finish()
-    assert published == [{}]
+    assert published == []
+
+
+def test_a_run_without_any_answer_leaves_the_scores_alone(window: Window) -> None:
+    published: list[dict[int, Score]] = []
+    window.subject.delay = 3600
+    run_standard(window.runner, published.append)
+    window.finish()
+    assert published == []

@@ -1,5 +1,7 @@
 """People use a plan."""
 
+from collections.abc import Callable
+from functools import partial
 from unittest.mock import Mock
 
 import pytest
@@ -114,6 +116,16 @@ def test_each_pasted_line_becomes_a_slot(visit: Visit[Plan]) -> None:
     event.preventDefault.assert_called_once()
 
 
+def test_a_pasted_line_that_is_too_long_is_named_and_nothing_is_added(visit: Visit[Plan]) -> None:
+    event = Mock()
+    long = "x" * (MAX_LENGTH + 1)
+    event.clipboardData.getData.return_value = f"Saw\n{long}\nRake"
+    visit.windows[0].fire("New slot", "paste", event)
+    assert len(visit.state.slots) == 2
+    assert "Nothing was added" in visit.windows[0].text
+    assert long in visit.windows[0].text
+
+
 def test_whoever_loses_a_slot_is_told_until_they_have_read_it(visit: Visit[Plan]) -> None:
     ola, ada = visit.windows[0], visit.open("Ada")
     ada.click("Take: Drill")
@@ -141,14 +153,23 @@ def test_a_removed_slot_cannot_be_taken_also_after_another_was_added(visit: Visi
         visit.replica.propose(Plan.take("2", "Ada"), sender="Ada")
 
 
-def test_texts_are_trimmed_and_limited(visit: Visit[Plan]) -> None:
+def test_texts_are_trimmed(visit: Visit[Plan]) -> None:
     ola = visit.windows[0]
     ola.fill("Title", "  Tools ")
-    for label in ("  ", "x" * 1000):
+    for label in ("  ", f" {'x' * MAX_LENGTH} "):
         ola.fill("New slot", label)
         ola.click("Add")
     assert visit.state.title == "Tools"
     assert list(visit.state.slots.values())[2:] == [Slot("x" * MAX_LENGTH)]
+
+
+@pytest.mark.parametrize("change", [Plan.rename, Plan.add, partial(Plan.relabel, "1")])
+def test_a_long_text_is_refused_and_quoted_instead_of_cut(
+    visit: Visit[Plan], change: Callable[[str], Call[Plan, None]]
+) -> None:
+    text = "x" * (MAX_LENGTH + 1)
+    with pytest.raises(Refused, match=f"Shorten this to {MAX_LENGTH} characters.*{text}"):
+        visit.replica.propose(change(text), sender="Ola", is_owner=True)
 
 
 def test_another_version_restores_its_slots_and_bookings_but_replaces_no_booking(

@@ -23,7 +23,7 @@ from bench.view.charts import RecentWrites, RunCharts
 from bench.view.faults import Faults
 from bench.view.form import RunForm
 from bench.view.log import log_panel
-from bench.view.members import Members, links_panel, members_panel, missing_members
+from bench.view.members import Members, links_panel, members_panel, start_obstacle
 from bench.view.parts import panel
 from bench.view.raw_state import raw_state
 from bench.view.results import downloads, results
@@ -78,7 +78,7 @@ class BenchPage:
     def _update(self, tick: int) -> None:
         now = asyncio.get_running_loop().time()
         visible = self._drawing and not document.hidden
-        if self._starts_when_complete and not missing_members(self._room.status):
+        if self._starts_when_complete and not start_obstacle(self._room.status):
             self._starts_when_complete = False
             self._start_standard()
         self._run.update()
@@ -106,13 +106,12 @@ class BenchPage:
         room = self._room
         run = self._run
         members = self._members()
-        idle = "No benchmark is running."
-        if missing := missing_members(members.status):
-            idle = f"Invite more windows: {missing} more must join before a run."
+        obstacle = start_obstacle(members.status)
         activity = self._activity(members)
-        can_start = not (missing or activity)
-        state = h.p(activity or idle, class_="state", role="status", data_testid="bench-state")
-        form = self._form.view(running=run.running, complete=not missing)
+        can_start = not (obstacle or activity)
+        text = activity or obstacle or "No benchmark is running."
+        state = h.p(text, class_="state", role="status", data_testid="bench-state")
+        form = self._form.view(running=run.running, can_start=not obstacle)
         files = downloads(self._runner.result, room)
         left = (
             scores_panel(room.state.scores, self._start_standard, can_start=can_start),

@@ -15,9 +15,9 @@ PLANS: Final = {
 
 
 def run_standard(runner: Runner, publish: Callable[[dict[int, Score]], object]) -> None:
-    """Run the plans in turn, until one ends early.
+    """Run the plans in turn, until one ends early or has no acknowledged write.
 
-    :param publish: called with the scores so far, at the start and after each run
+    :param publish: called with the scores so far, after each run that has a score
     :raises AlreadyRunning: the previous run has not ended
     """
     remaining = list(PLANS.values())
@@ -26,12 +26,12 @@ def run_standard(runner: Runner, publish: Callable[[dict[int, Score]], object]) 
     def start_next() -> None:
         if remaining:
             runner.start(remaining.pop(0), on_result)
-        publish(dict(scores))
 
     def on_result(result: Result) -> None:
-        if result.ended == "time":
-            writes = result.writes
+        writes = result.writes
+        if result.ended == "time" and writes.per_second:
             scores[result.plan.outstanding] = Score(writes.per_second, writes.latency.p50)
+            publish(dict(scores))
             start_next()
 
     start_next()

@@ -5,7 +5,8 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from booking.state import MAX_LENGTH, Plan, Slot
+from booking.state import MAX_LENGTH, Plan, Slot, checked
+from wraft.core import Refused
 from wraft.web import App, Room
 from wraft.web import html as h
 
@@ -15,6 +16,7 @@ class Window:
     """What only this window knows."""
 
     is_editing: bool = False  # The organiser corrects and reorders the slots.
+    paste_error: str = ""
 
 
 def view(plan: Plan, room: Room[Plan]) -> h.Element:
@@ -41,24 +43,35 @@ def view(plan: Plan, room: Room[Plan]) -> h.Element:
     )
 
 
-def add_form(room: Room[Plan]) -> h.Element:
+def add_form(room: Room[Plan]) -> h.Child:
     """The field for new slots. Several pasted lines become one slot each."""
+    window = room.local(Window)
 
     def paste(event: Any) -> None:
         labels = [line for line in event.clipboardData.getData("text").splitlines() if line.strip()]
+        window.paste_error = ""
         if len(labels) > 1:
             event.preventDefault()
-            for label in labels:
-                room.do.add(label)
+            try:  # All or nothing, so that the corrected lines can be pasted again.
+                for label in [checked(line) for line in labels]:
+                    room.do.add(label)
+            except Refused as error:
+                window.paste_error = f"Nothing was added. {error}"
 
     entry = h.input(
         name="label",
         placeholder="A seat, a tool, a time",
         aria_label="New slot",
-        maxlength=MAX_LENGTH,
+        pattern=f".{{0,{MAX_LENGTH}}}",  # `maxlength` would silently cut a pasted text.
+        title=f"At most {MAX_LENGTH} characters",
         on_paste=h.with_event(paste),
     )
-    return h.form(entry, h.button("Add"), on_submit=room.do.add)
+    dismiss = h.button("OK", on_click=partial(setattr, window, "paste_error", ""))
+    return (
+        window.paste_error
+        and h.p(h.span(window.paste_error), dismiss, class_="notice", role="alert"),
+        h.form(entry, h.button("Add"), on_submit=room.do.add, key="add"),
+    )
 
 
 def notice(room: Room[Plan], text: str) -> h.Element:
@@ -72,7 +85,6 @@ def editor(room: Room[Plan], id: str, slot: Slot) -> h.Element:
     return h.li(
         h.input(
             value=slot.label,
-            maxlength=MAX_LENGTH,
             aria_label=f"Label: {slot.label}",
             on_change=lambda label: room.do.relabel(id, label),
         ),

@@ -56,10 +56,8 @@ def view(state: TodoState, room: Room[TodoState]) -> h.Child:
         class_="main",
         hidden=empty,
     )
-    top = header(room) if room.can_write else empty and h.p("The list is empty.", class_="empty")
-    paper = h.div(
-        top, items, undo_offer(room), empty or footer(active, completed, room), class_="paper"
-    )
+    bottom = h.p("The list is empty.", class_="empty") if empty else footer(active, completed, room)
+    paper = h.div(room.can_write and header(room), items, undo_offer(room), bottom, class_="paper")
     look = ["todoapp", not room.can_write and "read-only"]
     return h.main(heading(state.name, room), paper, class_=look), CREDITS
 
@@ -291,7 +289,7 @@ def footer(active: int, completed: int, room: Room[TodoState]) -> h.Element:
     )
 
 
-_link = partial(h.a, rel="noreferrer")
+_link = partial(h.a, target="_blank", rel="noreferrer")
 CREDITS = h.footer(
     h.p("Double-click an item to edit it, and drag it to move it", class_="for-mouse"),
     h.p("On a keyboard: F2 edits, Alt with an arrow moves", class_="for-mouse"),

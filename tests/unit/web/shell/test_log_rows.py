@@ -30,3 +30,9 @@ def test_the_same_command_twice_is_no_duplicate() -> None:
 
 def test_a_retry_that_brings_a_new_command_shows_only_that() -> None:
     assert describe(("ann", 1, "ab"), ("ann", 1, "abc")) == ["2 commands", "add “c”"]
+
+
+def test_only_the_entry_that_ran_a_refused_command_is_marked() -> None:
+    batch = SessionCommands("ann", 1, 1, (msgpack.encode({"type": "take"}),))
+    original, retry = (DecodedEntry(index, 1, batch, has_refusal=True) for index in (1, 2))
+    assert [row.is_refused for row in log_rows([original, retry], commit_index=2)] == [True, False]

@@ -69,12 +69,12 @@ class RunForm:
         self._submissions = 0
         self._focused = ""  # the first invalid field of the last submission; "": the button
 
-    def view(self, *, running: bool, complete: bool) -> h.Element:
-        """The form. A run can start only if the cluster is `complete`: it has all its voters."""
+    def view(self, *, running: bool, can_start: bool) -> h.Element:
+        """The form."""
         action = h.button(
             "Stop" if running else "Start with these settings",
             class_=["main", running and "stop"],
-            disabled=not (running or complete),
+            disabled=not (running or can_start),
             autofocus=not self._focused and self._submissions,
             data_testid="bench-stop" if running else "bench-start",
         )

@@ -58,9 +58,18 @@ def missing_members(status: Status) -> int:
     if len(status.voters) >= status.configuration.target_size:
         return 0
     here = {*status.voters, *status.learners} & {status.node_id, *status.connected}
-    return max(
-        1, status.configuration.target_size - len(here)
-    )  # the last ones are learners for a moment
+    # At least one, because the last ones are learners for a moment.
+    return max(1, status.configuration.target_size - len(here))
+
+
+def start_obstacle(status: Status) -> str:
+    """Say why a run cannot start; "" if it can."""
+    if missing := missing_members(status):
+        return f"Invite more windows: {missing} more must join before a run."
+    present = {status.node_id, *status.connected}.intersection(status.voters)
+    if len(present) <= len(status.voters) // 2:
+        return "A run needs a majority. Open or reconnect another window."
+    return ""
 
 
 def members_panel(members: Members, durability: str) -> h.Element:

@@ -8,6 +8,17 @@ from bench.state import Score
 from bench.view.parts import button
 from wraft.web import html as h
 
+_EXPLANATION = (
+    "Single writes wait for each other. Pipelined writes do not: {outstanding} are in flight at a "
+    "time, and share messages."
+).format(outstanding=PLANS["pipelined"].outstanding)
+_YARDSTICK = (
+    "The original WRaft, in Rust, measures single writes, and cannot pipeline. Side by side on two "
+    "server cores, it made about 750 per second at the leader and 450 at a follower, and this page "
+    "reached 91 to 99% of that (70% on a slower machine). Its author's 2,000 per second are from "
+    "another machine."
+)
+
 
 def scores_panel(
     scores: Mapping[int, Score], start: Callable[[], None], *, can_start: bool
@@ -23,6 +34,8 @@ def scores_panel(
             on_click=start,
             data_testid="standard-start",
         ),
+        h.p(_EXPLANATION, class_="hint"),
+        h.p(_YARDSTICK, class_="hint"),
         h.p(_headline(scores), hidden=True, data_headline=""),  # for the demo's front page
         class_="panel scores",
         aria_label="Standard benchmark",
@@ -31,7 +44,7 @@ def scores_panel(
 
 
 def _tile(name: str, score: Score | None) -> h.Element:
-    label = h.dt(f"{name.capitalize()} writes", title=f"{PLANS[name].outstanding} at a time")
+    label = h.dt(f"{name.capitalize()} writes, {PLANS[name].outstanding} at a time")
     value: h.Child = h.small("not measured yet")
     if score is not None:
         latency = h.small(f"{milliseconds(score.median_ms)} each (median)")

@@ -1,5 +1,6 @@
 """The end of a member's log, decoded for display."""
 
+from collections.abc import Container
 from typing import Any, NamedTuple
 
 from wraft.core._consensus.configuration import Configuration, decode_configuration
@@ -16,21 +17,26 @@ class DecodedEntry(NamedTuple):
     batch: SessionCommands | None = None
     configuration: Configuration | None = None
     is_skipped: bool = False
+    has_refusal: bool = False
+    """Whether this member has recently applied it, and the State refused one of its commands."""
 
 
 def latest_entries(host: Host[Any], count: int) -> list[DecodedEntry]:
     """Return up to ``count`` entries from the end of a started member's log, committed or not."""
-    log = host._started().raft.log  # noqa: SLF001 - entries are not public API
+    driver = host._started()  # noqa: SLF001 - entries are not public API
+    log = driver.raft.log
     stop = log.last_index + 1
     entries = log.last_compacted + log.slice(max(log.first_index, stop - count), stop)
-    return [_decode(entry) for entry in entries[-count:]]
+    return [_decode(entry, driver.machine.recent_refusals) for entry in entries[-count:]]
 
 
-def _decode(entry: Entry) -> DecodedEntry:
+def _decode(entry: Entry, refusals: Container[tuple[str, int]]) -> DecodedEntry:
+    batch = decode_session_commands(entry.data) if entry.kind == COMMAND else None
     return DecodedEntry(
         entry.index,
         entry.term,
-        decode_session_commands(entry.data) if entry.kind == COMMAND else None,
+        batch,
         decode_configuration(entry.data) if entry.kind == CONFIGURATION else None,
-        entry.kind == SKIPPED,
+        is_skipped=entry.kind == SKIPPED,
+        has_refusal=batch is not None and (batch.client, batch.first) in refusals,
     )

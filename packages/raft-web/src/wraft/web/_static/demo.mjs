@@ -1,6 +1,7 @@
 // The demo's front page: says what the three windows are doing, and ticks off each suggestion once
 // their reports confirm it.
-import { answers, setText, siteOrigins, Windows } from "./windows.mjs";
+import { hasThreeHosts, offerThreeWindows, siteOrigins } from "./hosts.mjs";
+import { answers, setText, Windows } from "./windows.mjs";
 
 const byId = (id) => document.getElementById(id);
 const isLocal = /(^|\.)localhost$/.test(location.hostname);
@@ -18,6 +19,8 @@ function survey(windows) {
   const agreeing = present.filter(({ report }) => report.term === term && report.hasLeader);
   const leader =
     agreeing.length >= 2 ? agreeing.find(({ report }) => report.role === "leader") : undefined;
+  const lastIndexOf = (some) =>
+    Math.max(0, ...some.map(({ report }) => report.log.at(-1)?.index ?? 0));
   return {
     running,
     present,
@@ -26,7 +29,10 @@ function survey(windows) {
     absent: windows.filter(({ frame, isCutOff }) => !frame || isCutOff),
     isFormed: running.some(({ report }) => report.voters === windows.length),
     pending: running.filter(({ report }) => report.pending > 0),
-    lastIndex: Math.max(0, ...running.map(({ report }) => report.log.at(-1)?.index ?? 0)),
+    lastIndex: lastIndexOf(running),
+    lastIndexWithServer: lastIndexOf(
+      running.filter(({ report }) => report.introducer === "joined"),
+    ),
     lastCommand: leader?.report.log.findLast((entry) => entry.command && entry.isCommitted),
     usesRelay: present.some(({ report }) => report.isRelayed),
     isServerDown: running.length > 0 && running.every(({ report }) => report.introducer === "lost"),
@@ -74,7 +80,8 @@ function summarize(cluster, windows, isBlocked) {
 // Returns a check for each suggestion, by its id. A check is called with each survey, and returns
 // what has happened once it has. Visitors may follow the suggestions in any order.
 function newChecks() {
-  let firstIndex, previous, waiting, indexAtStop;
+  let firstIndex, previous, waiting;
+  let indexAtStop = 0;
   const refusals = new Map(); // A window may still show those of an earlier visit.
   return {
     add({ leader, lastIndex, lastCommand }) {
@@ -85,9 +92,11 @@ function newChecks() {
       );
     },
     refuse({ running }) {
-      const slower = running.find((one) => one.report.refused > refusals.get(one));
-      for (const one of running) refusals.set(one, one.report.refused);
-      return slower && `${slower.name} came second in the log, so the rule refused it.`;
+      const slower = running.find((rival) => rival.report.refused > refusals.get(rival));
+      for (const rival of running) refusals.set(rival, rival.report.refused);
+      return (
+        slower && `${slower.name} came second in the log, so every window refused its command.`
+      );
     },
     elect({ leader, term, absent, isFormed }) {
       if (!leader || !isFormed) return false;
@@ -109,9 +118,12 @@ function newChecks() {
         "The majority came back, and committed your change."
       );
     },
-    serverless({ isServerDown, lastIndex, lastCommand }) {
-      indexAtStop = isServerDown ? (indexAtStop ?? lastIndex) : undefined;
+    // Windows lose the server immediately, but report it as down only after a failed retry.
+    serverless({ isServerDown, lastIndexWithServer, lastCommand }) {
+      indexAtStop = Math.max(indexAtStop, lastIndexWithServer);
       return (
+        isServerDown &&
+        indexAtStop > 0 &&
         lastCommand?.index > indexAtStop &&
         `Entry ${lastCommand.index} was committed without any server.`
       );
@@ -125,12 +137,13 @@ function showPython(isShown) {
   setText(byId("show-python"), `${isShown ? "Hide" : "Show"} the Python`);
 }
 
-function showCommand({ command, index } = { command: "add", index: 0 }) {
+function showCommand({ command = "add", index = 0, isRefused = false } = {}) {
   for (const code of document.querySelectorAll("[data-command]")) {
     code.hidden = code.dataset.command !== command;
   }
   const caption = index ? `Entry ${index} ran this command` : "Adding an item runs this command";
-  setText(byId("python-caption"), `· ${caption} in each window:`);
+  const outcome = isRefused ? ", and it raised Refused" : "";
+  setText(byId("python-caption"), `· ${caption} in each window${outcome}:`);
 }
 
 // Adds an item. Once two windows have it, both try to change it from the title that they have seen.
@@ -149,7 +162,7 @@ function race(windows) {
       propose(one, "retitle", { title: `Last seat: ${one.name}`, old: SEAT });
   });
   propose(rivals[0], "add", { title: SEAT });
-  rivals[1].panel.scrollIntoView({ block: "nearest" }); // The Python may have pushed it down.
+  rivals[1].panel.scrollIntoView({ block: "nearest" }); // It may be below the visible area.
 }
 
 function run(origins) {
@@ -210,10 +223,7 @@ function run(origins) {
   };
   byId("start-over").onclick = () => start(true);
   byId("start-over").hidden = false;
-  byId("race")?.addEventListener("click", () => {
-    showPython(true);
-    race(windows);
-  });
+  byId("race")?.addEventListener("click", () => race(windows));
   start(isBench);
 }
 
@@ -246,7 +256,7 @@ async function cacheLinkedPages(hasVisualization) {
 }
 
 const origins = await siteOrigins().catch(() => undefined);
-const canRun = origins?.length >= 3 && origins.includes(location.origin);
+const canRun = hasThreeHosts(origins);
 const conditions = { local: isLocal, bench: isBench, todo: !isBench, windows: canRun };
 for (const element of document.querySelectorAll("[data-if]")) {
   if (conditions[element.dataset.if]) element.hidden = false;
@@ -263,6 +273,7 @@ if (!isBench) {
 }
 
 if (canRun) {
+  offerThreeWindows();
   run(origins);
 } else if (!origins) {
   refuse(
@@ -284,7 +295,10 @@ if (canRun) {
 }
 if (!canRun) byId("run-bench")?.remove();
 
-// The visualization is built separately, so a site may lack it.
-const { ok } = await fetch("visualization/").catch(() => ({ ok: false }));
-byId("visualization").hidden = byId("watch").hidden = !ok;
-if (canRun && isLocal) await cacheLinkedPages(ok).catch(console.warn);
+// The visualization and the documentation are built separately, so a site may lack them.
+const exists = async (path) => Boolean((await fetch(path).catch(() => undefined))?.ok);
+const hasVisualization = await exists("visualization/");
+byId("visualization").hidden = byId("watch").hidden = !hasVisualization;
+if (await exists("docs/searchindex.js")) byId("documentation").setAttribute("href", "docs/");
+else byId("documentation").hidden = !isLocal;
+if (canRun && isLocal) await cacheLinkedPages(hasVisualization).catch(console.warn);

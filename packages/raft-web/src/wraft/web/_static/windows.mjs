@@ -5,6 +5,7 @@
 // In milliseconds.
 const LOAD_TIMEOUT = 15_000; // Firefox has no event for a frame that fails to load.
 const MESSAGE_DELAY = 1500; // A frame's first message can arrive after its load event.
+const SILENCE_TIMEOUT = 4000; // A running member reports at least once a second.
 
 const NO_SERVER = "The server cannot be reached, and windows need it to find each other again.";
 
@@ -16,10 +17,12 @@ const ROLES = {
   candidate: "Candidate",
 };
 
+const RESULTS = { committed: "✓", uncommitted: "waiting", refused: "✗ refused" };
+
 const PANEL = `
   <header><h2></h2><span class="role"></span><span class="term" title="Each election begins a new term"></span></header>
   <table class="log">
-    <thead><tr><th>Entry</th><th>Term</th><th>Content</th><th>Committed</th></tr></thead>
+    <thead><tr><th>Entry</th><th>Term</th><th>Content</th><th>Result</th></tr></thead>
     <tbody></tbody>
   </table>
   <div class="controls">
@@ -35,15 +38,6 @@ export function setText(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
-// Returns the origins of the site's hosts. The default port is that of this page.
-export async function siteOrigins() {
-  const { hosts = [] } = await (await fetch("site.json", { cache: "no-cache" })).json();
-  const withPort = (host) => (/:\d+$/.test(host) ? host : `${host}:${location.port}`);
-  return [
-    ...new Set(hosts.map((host) => new URL(`${location.protocol}//${withPort(host)}`).origin)),
-  ];
-}
-
 export async function answers(url) {
   const signal = AbortSignal.timeout(LOAD_TIMEOUT);
   return Boolean(await fetch(url, { mode: "no-cors", cache: "no-store", signal }).catch(() => {}));
@@ -56,6 +50,8 @@ class AppWindow {
   isCutOff = false;
   #startError = "";
   #hasLoaded = false;
+  #isSilent = false;
+  #silenceTimer;
   #group;
 
   constructor(group, number, url) {
@@ -86,6 +82,7 @@ class AppWindow {
 
   get error() {
     if (this.#startError) return `${this.name} is not running. ${this.#startError}`;
+    if (this.#isSilent) return `${this.name} does not respond. If this lasts, close and reopen it.`;
     if (!this.report?.error || this.isCutOff) return "";
     return `${this.name} is not connected. ${this.report.introducer === "lost" ? NO_SERVER : this.report.error}`;
   }
@@ -103,7 +100,8 @@ class AppWindow {
 
   close() {
     this.frame?.remove();
-    this.frame = this.report = undefined;
+    this.frame = undefined;
+    this.#dropReport();
     this.isReady = this.isCutOff = this.#hasLoaded = false;
     this.#startError = "";
   }
@@ -115,7 +113,25 @@ class AppWindow {
   onScreen({ screen, error }) {
     this.#hasLoaded = true;
     this.#startError = error;
-    if (screen !== "running" && screen !== "opening") this.report = undefined;
+    if (screen !== "running" && screen !== "opening") this.#dropReport();
+  }
+
+  // Browsers do not say when a frame crashes, hangs or leaves for another site, so reports expire.
+  onReport(report) {
+    this.#dropReport();
+    this.report = report;
+    this.drawLog(report.log);
+    this.#silenceTimer = setTimeout(() => {
+      this.report = undefined;
+      this.#isSilent = true;
+      this.#group.update();
+    }, SILENCE_TIMEOUT);
+  }
+
+  #dropReport() {
+    clearTimeout(this.#silenceTimer);
+    this.report = undefined;
+    this.#isSilent = false;
   }
 
   // Browsers do not say why a frame has failed, but a request shows whether its host answers.
@@ -133,6 +149,7 @@ class AppWindow {
   #state() {
     if (!this.frame) return "Closed";
     if (this.#startError) return "Stopped";
+    if (this.#isSilent) return "Not responding";
     if (!this.isReady) return "Starting Python…";
     if (!this.report) {
       return this.#group.key || this === this.#group.all[0] ? "Opening…" : "Waiting for Window 1";
@@ -156,10 +173,11 @@ class AppWindow {
   drawLog(log) {
     const body = this.part("tbody");
     body.replaceChildren();
-    for (const { index, term, text, isCommitted } of log) {
+    for (const { index, term, text, isCommitted, isRefused } of log) {
       const row = body.insertRow();
       row.className = isCommitted ? "committed" : "uncommitted";
-      for (const cell of [index, term, text, isCommitted ? "✓" : "not yet"]) {
+      if (isRefused) row.className = "refused";
+      for (const cell of [index, term, text, RESULTS[row.className]]) {
         row.insertCell().textContent = cell;
       }
     }
@@ -217,8 +235,7 @@ export class Windows extends EventTarget {
       sender.isReady = true;
       this.instruct(sender);
     } else if (message.kind === "report") {
-      sender.report = JSON.parse(message.json);
-      sender.drawLog(sender.report.log);
+      sender.onReport(JSON.parse(message.json));
       if (sender === this.all[0] && sender.report.key !== this.key) this.#follow(sender.report.key);
     }
     this.dispatchEvent(new CustomEvent("window-message", { detail: { sender, message } }));

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import importlib
 import logging
 import time
@@ -24,6 +25,7 @@ from wraft.web._shell.model.ownership import Ownership
 from wraft.web._shell.page.settings import Settings
 from wraft.web._shell.page.urls import (
     OVERVIEW,
+    THREE_WINDOWS,
     find_owner_secret,
     format_fragment,
     parse_fragment,
@@ -127,9 +129,17 @@ class AppHost:
         elif fragment.new is not None:
             key = self._settings.new_key(fragment.new)
             choose_kind(self._tab.store(key))
-            await self._enter(key, bootstrap=True, is_visit=True)
+            done = self._offer_windows if text == f"#{THREE_WINDOWS}" else lambda: None
+            await self._enter(key, bootstrap=True, is_visit=True, done=done)
         else:
             await self._open_last()
+
+    def _offer_windows(self) -> None:
+        def offer() -> None:
+            if (presenter := self._tab.presenter) is not None:
+                presenter.invitation.offer_windows()
+
+        asyncio.get_running_loop().call_soon(offer)  # The member has started, but is not shown yet.
 
     async def _open_last(self) -> None:
         """Open what was used last, or something new in a new browser. `last_view.js` agrees."""

@@ -1,7 +1,8 @@
 """The connection to the page that shows this window beside two others (`_static/windows.mjs`).
 
 That page is the demo's front page, or that of `wraft web dev`. It sends an `Instruction`, and the
-window answers with a `Report` whenever that changes. The demo can also send a `Proposal`.
+window answers with a `Report` whenever that changes, and at least once a second. The demo can also
+send a `Proposal`.
 """
 
 from __future__ import annotations
@@ -24,6 +25,8 @@ if TYPE_CHECKING:
     from wraft.web._shell.ui.document import Document
 
 _REPORT_INTERVAL: Final = 0.15  # seconds
+_REPEAT_INTERVAL: Final = 1.0
+"""Seconds. The parent page discards the report of a window that falls silent."""
 _ISOLATION: Final = 3600.0
 """Seconds. Each report renews the isolation, so that it includes windows that have opened since."""
 _ENTRIES: Final = 4
@@ -59,6 +62,7 @@ class LogRow(msgspec.Struct, frozen=True, rename="camel"):
     text: str
     command: str  # the name of its last command; "" if it has none, or only repeats an entry
     is_committed: bool
+    is_refused: bool  # the State has refused one of its commands
 
 
 class Report(msgspec.Struct, frozen=True, rename="camel", kw_only=True):
@@ -118,16 +122,18 @@ class ParentPage:
     async def _report_changes(self) -> None:
         """Poll, because an observer of the log would slow down every write."""
         document = self._document
-        sent = None
+        clock = asyncio.get_running_loop().time
+        sent, sent_at = None, clock()
         while True:
             if (presenter := self._tab.presenter) is not None:
                 if self._instruction.is_cut_off:
                     presenter.room.internals.isolate(_ISOLATION)
-                if (report := _report_of(presenter)) != sent:
+                report = _report_of(presenter)
+                if report != sent or clock() - sent_at >= _REPEAT_INTERVAL:
                     text = msgspec.json.encode(report).decode()
                     message = document.js_object(kind="report", json=text)
                     document.window.parent.postMessage(message, self._origin)
-                    sent = report
+                    sent, sent_at = report, clock()
             await asyncio.sleep(_REPORT_INTERVAL)
 
 
@@ -167,20 +173,30 @@ def log_rows(entries: Sequence[DecodedEntry], commit_index: int) -> list[LogRow]
             command, text = _describe_commands(entry.batch, next_sequence)
         else:
             command, text = "", _describe_other(entry)
-        is_committed = entry.position <= commit_index
-        rows.append(
-            LogRow(entry.position, entry.term, text[:_MAX_DESCRIPTION], command, is_committed)
+        row = LogRow(
+            index=entry.position,
+            term=entry.term,
+            text=text[:_MAX_DESCRIPTION],
+            command=command,
+            is_committed=entry.position <= commit_index,
+            is_refused=entry.has_refusal and bool(command),
         )
+        rows.append(row)
     return rows[-_ENTRIES:]
 
 
 def _describe_other(entry: DecodedEntry) -> str:
     if (configuration := entry.configuration) is None:
         return "skipped" if entry.is_skipped else "new leader"
-    voters = len(configuration.voters)
+    voters, windows = len(configuration.voters), len(configuration.members)
     if configuration.is_joint:
-        return f"voters: {len(configuration.outgoing)} → {voters}"
-    return f"members: {len(configuration.members)}, voters: {voters}"
+        is_growing = voters > len(configuration.outgoing)
+        return "new windows get a vote" if is_growing else "a window loses its vote"
+    if windows == 1:
+        return "one window, on its own"
+    if voters == windows:
+        return f"all {windows} windows now vote"
+    return f"{windows} windows have joined"
 
 
 def _describe_commands(batch: SessionCommands, next_sequence: dict[str, int]) -> tuple[str, str]:

@@ -24,7 +24,10 @@ from wraft.transport.common.unstable import LINK_QUERY, is_key, parse_invitation
 OVERVIEW: Final = "overview"
 """The fragment of the page that lists all that is stored in this browser."""
 
-NEW: Final = {f"new-{kind}": kind for kind in Kind}
+THREE_WINDOWS: Final = "three-windows"
+"""The fragment that creates a cluster, and offers to open it on two of the site's other hosts."""
+
+NEW: Final = {f"new-{kind}": kind for kind in Kind} | {THREE_WINDOWS: Kind.DEVICES}
 """The fragments that create a cluster of each kind."""
 
 _OWNER_SECRET: Final = re.compile(r"[0-9a-f]{32}/owner=([0-9a-f]*)")

@@ -386,6 +386,7 @@ class Presenter:
             banners,
             controls,
             self.invitation.view(facts),
+            self.invitation.windows_view(),
             self.new_link.view(),
             self.invitation.owner_link_view(self.room.ownership.secret),
             people.dialog(),

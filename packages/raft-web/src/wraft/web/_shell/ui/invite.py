@@ -82,6 +82,8 @@ class Invitation:
         """The QR code of each kind of link that the dialog has shown."""
         self._copied = ""
         self._shows_owner_link = False
+        self._unopened: dict[int, str] = {}
+        """The links that `windows_view` still offers, by the number of their window."""
         if platform is not None:
             document.spawn(self._offer_view_link(platform))
 
@@ -319,6 +321,44 @@ class Invitation:
             ),
             h.ul(links, class_="rows"),
         )
+
+    def offer_windows(self) -> None:
+        """Open `windows_view`, if the site has other hosts."""
+        urls = other_links(self._document.address, self._document.settings.hosts, self._key)
+        self._unopened = dict(zip((2, 3), urls.values(), strict=False))
+        self._document.redraw()
+
+    def windows_view(self) -> h.Element:
+        """Return the dialog that opens two more windows. Browsers allow only one per click."""
+        content: h.Child = None
+        if self._unopened:
+            number = min(self._unopened)
+            url = self._unopened[number]
+            open_next = partial(self._open_window, number)
+            content = (
+                h.h2(f"Window {number} of 3", id="raft-windows"),
+                h.p(
+                    "It opens on ",
+                    h.b(urlsplit(url).hostname),
+                    f", which acts as another device. It gets this {self._noun}'s link, because "
+                    f"the plain address would start a separate {self._noun}.",
+                ),
+                h.p(
+                    button(f"Open window {number}", "open-window", open_next, "primary"),
+                    button("Not now", "close-windows", self._unopened.clear, ""),
+                    class_="buttons",
+                ),
+            )
+        return dialog("windows", content, self._unopened.clear)
+
+    def _open_window(self, number: int) -> None:
+        """Open a window of the same size, to the right of the earlier ones."""
+        self._rotation.is_address_private = False
+        window = self._document.window
+        left = window.screenX + (number - 1) * window.outerWidth
+        size = f"width={window.innerWidth},height={window.innerHeight}"
+        features = f"noopener,popup,left={left},top={window.screenY},{size}"
+        window.open(self._unopened.pop(number), "_blank", features)
 
     def _copy_button(self, name: str, text: str, kind: str, **more: object) -> h.Element:
         label = "Copied" if text == self._copied else "Copy"

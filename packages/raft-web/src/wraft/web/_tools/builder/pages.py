@@ -12,6 +12,7 @@ from hashlib import sha256
 from importlib import resources
 from typing import Any
 
+from wraft.web._shell.page.urls import THREE_WINDOWS
 from wraft.web._tools.builder.project import App
 
 PARTS = (
@@ -20,6 +21,8 @@ PARTS = (
     "check.mjs",
     "connection_steps.mjs",
     "dismiss.mjs",
+    "front.mjs",
+    "hosts.mjs",
     "icon-180.png",
     "icon.svg",
     "keep_site.mjs",
@@ -108,7 +111,8 @@ def front_page(apps: Sequence[App], static: str, pictures: Mapping[str, str]) ->
         + (f'<img src="{html.escape(pictures[app.name])}" alt="">' if app.name in pictures else "")
         + html.escape(app.title)
         + (f"<small>{html.escape(app.description)}</small>" if app.description else "")
-        + "</a></li>"
+        + f'</a><p data-three-windows hidden><a href="{html.escape(app.name)}/#{THREE_WINDOWS}">'
+        + "Open in three windows</a></p></li>"
         for app in apps
     )
     title = "Shared apps"
@@ -138,11 +142,17 @@ def demo_page(apps: Sequence[App], static: str) -> str:
         if app.name not in DEMO_APPS
     )
     bench = '<a href="?bench" id="run-bench" data-if="todo">Run the benchmark</a>'
+    real_windows = " or ".join(
+        f'<a href="{app.name}/#{THREE_WINDOWS}">{app.name}</a>'
+        for app in apps
+        if app.name in DEMO_APPS
+    )
     return _fill(
         "demo.html",
         policy=_policy({}, frames="*"),  # `site.json` can name any hosts without a new build.
         static=html.escape(static),
         bench=bench if any(app.name == "bench" for app in apps) else "",
+        real_windows=real_windows,
         apps=links,
         commands="".join(_command_sources(next(app for app in apps if app.name == "todo"))),
     )

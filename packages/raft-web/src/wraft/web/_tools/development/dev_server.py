@@ -222,7 +222,7 @@ class DevSite:
         self.files[f"/{self.app.name}/"] = page.encode()
         self.files["/dev/front.mjs"] = _part("front.mjs")
         self.files["/dev/reload.js"] = _part("reload.js")
-        for shared in "framed.js", "windows.css", "windows.mjs":
+        for shared in "framed.js", "hosts.mjs", "windows.css", "windows.mjs":
             self.files[f"/dev/{shared}"] = static_part(shared)
         self.files["/sw.js"] = _part("no_worker.js")
         windows = _part("windows.html").decode()

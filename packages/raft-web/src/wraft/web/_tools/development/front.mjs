@@ -1,5 +1,6 @@
 // Runs windows.html: shows the app in three windows, and reloads them when its sources change.
-import { siteOrigins, Windows } from "./windows.mjs";
+import { siteOrigins } from "./hosts.mjs";
+import { Windows } from "./windows.mjs";
 
 const container = document.getElementById("windows");
 const windows = new Windows(container, await siteOrigins(), container.dataset.app);

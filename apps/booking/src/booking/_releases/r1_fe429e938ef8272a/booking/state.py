@@ -24,18 +24,18 @@ class Plan(Struct):
     @command
     def rename(self, context: Context, title: str) -> None:
         require_organiser(context)
-        self.title = title.strip()[:MAX_LENGTH]
+        self.title = checked(title)
 
     @command
     def add(self, context: Context, label: str, id: str=NEW_ID) -> None:
         require_organiser(context)
         if label.strip():
-            self.slots.setdefault(id, Slot(label.strip()[:MAX_LENGTH]))
+            self.slots.setdefault(id, Slot(checked(label)))
 
     @command
     def relabel(self, context: Context, id: str, label: str) -> None:
         require_organiser(context)
-        if not (label := label.strip()[:MAX_LENGTH]):
+        if not (label := checked(label)):
             raise Refused('A slot needs a label.')
         if (slot := self.slots.get(id)) and slot.label != label:
             self.slots[id] = Slot(label, slot.holder, slot.name)
@@ -91,6 +91,12 @@ class Plan(Struct):
     def _notify(self, person: str, notice: str) -> None:
         if person and notice not in self.notices.setdefault(person, []):
             self.notices[person].append(notice)
+
+def checked(text: str) -> str:
+    text = text.strip()
+    if len(text) > MAX_LENGTH:
+        raise Refused(f'Shorten this to {MAX_LENGTH} characters; it has {len(text)}: “{text}”')
+    return text
 
 def require_organiser(context: Context) -> None:
     if not context.is_owner:
