@@ -24,6 +24,9 @@ from wraft.web.testing import Visit
         (lambda: h.p({"a": 1}), "use an element, a string"),
         (lambda: h.p(style={"a": 1}), "style of <p> must be a string"),
         (lambda: h.p(onclick=print), "Write on_click"),
+        (lambda: h.p(ONCLICK="go()"), "Write on_click"),
+        (lambda: h.p(On_Click="go()"), "Write on_click"),
+        (lambda: h.tag("iframe")(SRCDOC="<b>"), "would read a string as HTML"),
         (lambda: h.p(on_click="go()"), "on_click=lambda"),
         (lambda: h.p(on_key=print), "must be a dict"),
         (lambda: h.p(innerHTML="<b>"), "would read a string as HTML"),
@@ -32,6 +35,36 @@ from wraft.web.testing import Visit
 def test_a_mistake_in_an_element_says_what_to_do(make: Callable[[], object], advice: str) -> None:
     with pytest.raises(TypeError, match=advice):
         make()
+
+
+@pytest.mark.parametrize(
+    "url", ["javascript:go()", "JavaScript:go()", " \x01javascript:go()", "ja\tva\nscript\r:go()"]
+)
+@pytest.mark.parametrize(
+    "tag, keyword",
+    [
+        *(("a", keyword) for keyword in ("href", "HREF", "href_", "xlink:href", "xlinkHref")),
+        *(("form", "action"), ("button", "formAction"), ("iframe", "src"), ("object", "data")),
+        *(("set", "to"), ("animate", "values")),
+    ],
+)
+def test_a_url_that_would_run_a_script_is_omitted(tag: str, keyword: str, url: str) -> None:
+    element = h.tag(tag)("text", **{keyword: url}, title=url)
+    assert (element.children, element.attributes) == (["text"], {"title": url})
+
+
+def test_a_script_in_a_frame_or_an_animation_is_omitted() -> None:
+    assert h.tag("iframe")(src="data:text/html,<script>go()</script>").attributes == {}
+    assert h.tag("animate")(values="#a; javascript:go()").attributes == {}
+
+
+@pytest.mark.parametrize(
+    "url",
+    ["https://a.example/;javascript:", "#javascript:", "mailto:a@b.example", "data:image/png,", ""],
+)
+def test_other_urls_are_kept(url: str) -> None:
+    assert h.a(href=url).attributes == {"href": url}
+    assert h.img(src=url).attributes == {"src": url}
 
 
 def test_a_row_is_sent_once_and_freed_when_it_leaves_the_page() -> None:

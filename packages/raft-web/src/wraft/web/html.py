@@ -10,7 +10,9 @@ Positional arguments are children: elements, strings, numbers, dates, times, enu
 these. None, True and False render nothing. Strings are never interpreted as HTML.
 
 Keyword arguments are attributes. Underscores become dashes, and a trailing one is dropped, as in
-`aria_label` and `for_`. None and False omit the attribute. Some keywords have a special meaning:
+`aria_label` and `for_`. None and False omit the attribute. So does a URL that would run a script,
+such as `javascript:...`: it may be another member's data, and an error would break everyone's page.
+Some keywords have a special meaning:
 
 `key`
     Identifies an element among its siblings, so that it keeps its DOM node when others are added,
@@ -47,6 +49,7 @@ Keyword arguments are attributes. Underscores become dashes, and a trailing one 
 from __future__ import annotations
 
 import datetime  # noqa: ICN001  (`dt` is an element)
+import re
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from decimal import Decimal
@@ -70,6 +73,12 @@ _FALSE_IS_A_VALUE: Final = ("aria-", "autofocus", "checked", "draggable", "modal
 _KEYWORDS: Final = object()  # separates them from positional arguments in the keys of `memo`
 _FIELDS: Final = ("input", "option", "select", "textarea")
 _READ_AS_HTML: Final = frozenset({"innerhtml", "outerhtml", "dangerouslysetinnerhtml", "srcdoc"})
+_URL_ATTRIBUTE: Final = re.compile(r"(xlink.?)?href|src|(form)?action|data", re.IGNORECASE)
+_ANIMATED_VALUES: Final = frozenset({"from", "to", "by", "values"})
+"""With these, an SVG animation can set an `href`."""
+_RUN_THEIR_SOURCE: Final = frozenset({"embed", "frame", "iframe", "object", "script"})
+_IGNORED_IN_URL: Final = re.compile(r"^[\x00-\x20]+|[\t\n\r]")
+"""What a browser removes before it reads the scheme: see the URL Standard, "basic URL parser"."""
 
 
 class Element:
@@ -98,15 +107,19 @@ class Element:
             elif name.startswith("on-"):
                 self.handlers[name[3:]] = _checked_handler(keyword, value)
             elif isinstance(value, (str, int, float)) and not isinstance(value, Enum):
-                self.attributes[name] = value
+                self._set(name, value)
             elif name == "class" and not isinstance(value, Enum):
                 self.attributes[name] = " ".join(filter(None, value))
             elif name == "value" and tag == "select" and attributes.get("multiple"):
                 self.attributes[name] = msgspec.to_builtins(list(value))
             elif (plain := _plain(value, attributes)) is not None:
-                self.attributes[name] = plain
+                self._set(name, plain)
             else:
                 raise TypeError(f"{keyword} of <{tag}> must be a string or a number, not {value!r}")
+
+    def _set(self, name: str, value: str | float) -> None:
+        if not (_may_be_url(name) and _runs_script(self.tag, name, value)):
+            self.attributes[name] = value
 
     def __repr__(self) -> str:
         return f"Element({self.tag!r}, {self.children!r}, {self.attributes!r})"
@@ -132,6 +145,22 @@ def _plain(value: object, attributes: Mapping[str, Any]) -> str | float | None:
     return None
 
 
+@cache
+def _may_be_url(name: str) -> bool:
+    return name.lower() in _ANIMATED_VALUES or _URL_ATTRIBUTE.fullmatch(name) is not None
+
+
+def _runs_script(tag: str, name: str, value: object) -> bool:
+    """Whether a browser would run the value of this URL attribute as code."""
+    if not isinstance(value, str):
+        return False
+    schemes: tuple[str, ...] = ("javascript:", "vbscript:")
+    if tag.lower() in _RUN_THEIR_SOURCE:
+        schemes += ("data:",)
+    urls = value.split(";") if name.lower() == "values" else [value]
+    return any(_IGNORED_IN_URL.sub("", url).lower().startswith(schemes) for url in urls)
+
+
 def nodes(children: Iterable[Child]) -> list[Node]:
     """Convert children to their stored form.
 
@@ -155,8 +184,8 @@ def _attribute_name(keyword: str) -> str:
     name = keyword.rstrip("_").replace("_", "-")
     if name.lower() in _READ_AS_HTML:
         raise TypeError(f"{keyword} would read a string as HTML: create elements, or use on_mount")
-    if name.startswith("on") and not name.startswith("on-"):
-        raise TypeError(f"Write on_{name[2:].lower()} instead of {keyword}")
+    if name.lower().startswith("on") and not name.startswith("on-"):
+        raise TypeError(f"Write on_{name[2:].lstrip('-').lower()} instead of {keyword}")
     return name
 
 
