@@ -141,7 +141,8 @@ async def test_a_data_directory_is_still_its_members(tmp_path: Path) -> None:
 async def test_a_backup_is_restored(tmp_path: Path) -> None:
     file, directory = tmp_path / "backup", tmp_path / "member"
     file.write_bytes(base64.b64decode(kept("backup.json")["base64"]))
-    assert wraft("restore", file, "--data", directory).code == 0
+    state = "tests.keyvalue:KeyValue"
+    assert wraft("restore", file, "--state", state, "--data", directory).code == 0
     transport = MemoryNetwork().transport()
     async with Member(KeyValue(), KEY, transport=transport, data_directory=directory) as member:
         assert await member.node.read(lambda state: state.items) == {"colour": "red"}

@@ -9,6 +9,7 @@ import os
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import TIMEOUT, Cluster, wraft, wraft_process
@@ -16,11 +17,14 @@ from wraft import coordination
 from wraft.coordination import Coordination
 from wraft.core import Storage
 from wraft.node import Client
+from wraft.node._data_directory import BackupFile, read_identity
 from wraft.node._errors import ExitCode
 from wraft.node._service.messages import PAGE_BYTES
 from wraft.transport.common.unstable import ClientToken
 
 pytestmark = only_tcp
+
+STATE = ("--state", "coordination")
 
 
 def test_an_admin_saves_a_large_state_without_keys_and_restores_it(
@@ -49,7 +53,7 @@ def test_an_admin_saves_a_large_state_without_keys_and_restores_it(
         assert secret.encode() not in file.read_bytes()
         assert bytes.fromhex(secret) not in file.read_bytes()
     restored = servers.member("restored")
-    restored.run("restore", file, "--alone")
+    restored.run("restore", file, *STATE, "--alone")
     restored.start()
     server = ("--server", servers.address_of(restored), "--token-file", reader)
     found = json.loads(wraft("get", "--prefix", "large/", "--json", *server).out)
@@ -91,16 +95,16 @@ def test_a_damaged_backup_or_a_used_directory_is_refused(cluster: Cluster, tmp_p
         (whole.replace(b"crimson", b"scarlet"), "truncated or damaged"),
     ):
         file.write_bytes(content)
-        refused = wraft("restore", file, "--data", directory)
+        refused = wraft("restore", file, *STATE, "--data", directory)
         assert (refused.code, error in refused.error) == (ExitCode.FAILED, True)
         assert not directory.exists()
 
     file.write_bytes(whole)
-    assert "Writes wait" in wraft("restore", file, "--data", directory).out
+    assert "Writes wait" in wraft("restore", file, *STATE, "--data", directory).out
     before = (directory / "journal.sqlite").read_bytes()
-    assert "already contains a member" in wraft("restore", file, "--data", directory).error
+    assert "already contains a member" in wraft("restore", file, *STATE, "--data", directory).error
     assert (directory / "journal.sqlite").read_bytes() == before
-    assert "stop it first" in cluster.running[0].call("restore", file).error
+    assert "stop it first" in cluster.running[0].call("restore", file, *STATE).error
 
 
 def test_another_state_or_an_interrupted_restore_does_not_start(
@@ -120,12 +124,33 @@ def test_another_state_or_an_interrupted_restore_does_not_start(
     old.run("backup", file)
     old.kill()
     new = new_cluster.member("new", state="todo")
-    new.run("restore", file)
+    new.run("restore", file, "--state", "todo")
     error = error_of_run(new.directory, "coordination")
     assert 'the app "TodoState", but this program is "Coordination"' in error
     new.start()
     assert "Buy milk" in new.run("state")
 
     monkeypatch.setattr("wraft.core.recovery.force_new_cluster", interrupt)
-    assert wraft("restore", file, "--data", tmp_path / "half").code == 130
+    assert wraft("restore", file, *STATE, "--data", tmp_path / "half").code == 130
     assert "the data directory is incomplete" in error_of_run(tmp_path / "half", "todo")
+
+
+def test_a_backup_chooses_no_code_and_controls_no_terminal(
+    cluster: Cluster, tmp_path: Path
+) -> None:
+    genuine, file, directory = tmp_path / "genuine", tmp_path / "forged", tmp_path / "restored"
+    cluster.running[0].run("backup", genuine)
+    text = "\x1b]0;title\a\x9b2J\nRun this"
+    with file.open("wb") as stream:
+        replace(BackupFile.read(genuine), state="os:abort", cluster=text, created=text).write(
+            stream
+        )
+
+    refused = wraft("restore", file, "--data", directory)
+    assert (refused.code, "--state" in refused.error) == (ExitCode.USAGE, True)
+    assert not directory.exists()
+    lines = wraft("restore", file, *STATE, "--data", directory).out.split("\n")
+    assert all(line.isprintable() and not line.startswith("Run this") for line in lines)
+    identity = read_identity(directory)
+    assert identity is not None
+    assert identity.state.endswith(":Coordination")

@@ -66,7 +66,9 @@ def test_processes_with_a_random_state_say_so_and_take_one_state(
     assert not (leader.directory / "corrupt-first.backup").exists()
     restored = new_cluster.member("restored", state="words:Words")
     restored.program = tmp_path
-    restored.run("restore", "--alone", str(followers[1].directory / "corrupt-first.backup"))
+    monkeypatch.syspath_prepend(tmp_path)
+    backup = followers[1].directory / "corrupt-first.backup"
+    restored.run("restore", backup, "--state", "words:Words", "--alone")
     restored.start(*STEADY)
     assert 0 < json.loads(restored.run("state"))["luck"] != float(luck)
     restored.kill()

@@ -149,7 +149,7 @@ def test_no_acknowledged_write_changes_when_the_code_is_edited_under_load(dev: D
 def test_only_released_code_can_be_promoted(dev: Dev) -> None:
     dev.expect("Press Ctrl-C")
     dev.run("backup", "draft.backup")
-    promote = ("restore", "draft.backup", "--promote", "tickets:Tickets", "--data", "db")
+    promote = ("restore", "draft.backup", "--promote", "--state", "tickets:Tickets", "--data", "db")
     assert "run `wraft release tickets:Tickets` first" in wraft(dev.folder, *promote).stderr
     wraft(dev.folder, "release", "tickets:Tickets")
     assert wraft(dev.folder, *promote).returncode == 0

@@ -117,7 +117,8 @@ def test_a_backup_moves_the_data_to_a_key_of_either_kind(
         member.run("backup", backup)
         member.stop()
         (tmp_path / "key").write_text(wraft("new", *["--kept"] * is_kept).out)
-        assert wraft("restore", backup, "--data", tmp_path / name, "--alone").code == 0
+        restore = ("restore", backup, "--state", "coordination", "--alone")
+        assert wraft(*restore, "--data", tmp_path / name).code == 0
         member = processes.start_member(name)
         wait_until(lambda: member.report["keepers"][0]["connected"])  # noqa: B023  called immediately
         assert ("It has no vote" in member.call("doctor").out) == is_kept
@@ -182,7 +183,9 @@ def test_a_kept_cluster_is_restored_in_the_documented_order(
     ann.run("put", "colour", "wrong")
     ann.stop()
 
-    restored = wraft("restore", tmp_path / "backup", "--data", tmp_path / "bob")
+    restored = wraft(
+        "restore", tmp_path / "backup", "--state", "coordination", "--data", tmp_path / "bob"
+    )
     assert "`wraft members keep --replace` before" in restored.out
     bob = processes.start_member("bob")
     bob.run("put", "size", "1")

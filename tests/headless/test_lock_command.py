@@ -180,7 +180,7 @@ def test_tokens_rise_after_each_restore_of_a_backup(member: MemberProcess, tmp_p
     for _ in range(2):
         member.kill()
         shutil.rmtree(member.directory)
-        member.run("restore", tmp_path / "backup")
+        member.run("restore", tmp_path / "backup", "--state", "coordination")
         member.start()
         tokens.append(token())
     assert tokens[0] < tokens[1] < tokens[2]

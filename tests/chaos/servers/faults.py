@@ -13,6 +13,8 @@ from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, wraft_proc
 from tests.waiting import wait_until
 from tools.harness.repository import ROOT
 
+_STATE = "tests.headless.faulty_disk:Coordination"
+
 
 class Servers:
     """Three servers. Each is always started with the same command, as a service manager does.
@@ -22,10 +24,7 @@ class Servers:
 
     def __init__(self, directory: Path, seen: Observations) -> None:
         self.cluster = Cluster(directory, introducer="")
-        self.members = [
-            self.cluster.member(name, state="tests.headless.faulty_disk:Coordination")
-            for name in "abc"
-        ]
+        self.members = [self.cluster.member(name, state=_STATE) for name in "abc"]
         self._backup = directory / "backup"
         self._seen = seen
         for member in self.members:
@@ -122,7 +121,7 @@ class Servers:
         self._seen.restores += 1
         for member in self.members:
             shutil.rmtree(member.directory)
-        _command(first, "restore", str(self._backup))
+        _command(first, "restore", str(self._backup), "--state", _STATE)
         for member in self.members:
             member.start_without_waiting()
 

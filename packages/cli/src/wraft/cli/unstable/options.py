@@ -23,6 +23,15 @@ _SECRET: Final = re.compile(
     r"|(?<=token=)[\w.-]+|(?<=:)[^\s:/@]+(?=@)",  # a token or password in a URL
     re.IGNORECASE,
 )
+_CONTROL: Final = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
+
+
+def escape_controls(text: str) -> str:
+    """Escape the characters that a terminal would obey, except for tabs and line feeds.
+
+    The escapes are those of JSON, so encoded JSON keeps its meaning.
+    """
+    return _CONTROL.sub(lambda match: f"\\u{ord(match[0]):04x}", text)
 
 
 def hide_secrets(text: str) -> str:

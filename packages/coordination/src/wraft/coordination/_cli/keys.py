@@ -62,13 +62,13 @@ def get(options: Options, key: str, *, prefix: bool) -> ExitCode:
         else:
             for entry in found:
                 fields = entry.key, entry.value or ""
-                write_line("\t".join(field.translate(_ESCAPES) for field in fields))
+                write_line("\t".join(field.translate(_ESCAPES) for field in fields), is_data=True)
         return ExitCode.DONE
     entry = asyncio.run(_read(options, Coordination.entry(key)))
     if options.json:
         write_json(msgspec.structs.asdict(entry))
     elif entry.value is not None:
-        write_line(entry.value)
+        write_line(entry.value, is_data=True)
     return ExitCode.NO_SUCH_KEY if entry.value is None else ExitCode.DONE
 
 

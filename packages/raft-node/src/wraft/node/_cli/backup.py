@@ -11,7 +11,7 @@ import click
 from wraft.cli.unstable.options import option
 from wraft.core import State
 from wraft.core.recovery import restore_backup
-from wraft.core.unstable import releases_of
+from wraft.core.unstable import printable, releases_of
 from wraft.node._cli.force_new_cluster import (
     AWAITS_VOTERS,
     REPLACE_COPIES_FIRST,
@@ -19,6 +19,7 @@ from wraft.node._cli.force_new_cluster import (
     alone_option,
 )
 from wraft.node._cli.subcommand import (
+    InvalidArgument,
     Options,
     Subcommand,
     data_directory,
@@ -33,7 +34,7 @@ from wraft.node._client.command_connection import call_member
 from wraft.node._data_directory import BackupFile, DataDirectory, Identity, default_name, write_file
 from wraft.node._errors import DataDirectoryRefused, NodeError
 from wraft.node._member.requests import TakeBackup
-from wraft.node._member.state_loader import load_state, reference_of
+from wraft.node._member.state_loader import load_state, locate_state
 from wraft.node._service.control_socket import describe_user
 from wraft.transport.common import new_member_id
 
@@ -54,22 +55,38 @@ def backup(options: Options, file: Path) -> None:
 @click.argument("file", type=Path)
 @option("--name NAME", "the new member's name, as for `wraft run`", type=member_name)
 @option(
-    "--promote STATE",
-    "turn a draft's backup into real data, under this released State. The draft's "
-    "tokens are not kept",
+    "--state STATE",
+    "the cluster's State, as for `wraft run`. Required, because a file must not choose which code "
+    "runs",
+    "state_name",
+)
+@option(
+    "--promote",
+    "turn a draft's backup into real data. The State must be released, and the draft's tokens are "
+    "not kept",
 )
 @data_option
 @alone_option
 @json_option
 def restore(
-    options: Options, file: Path, name: str | None, promote: str | None, *, alone: bool
+    options: Options,
+    file: Path,
+    name: str | None,
+    state_name: str | None,
+    *,
+    promote: bool,
+    alone: bool,
 ) -> None:
     """Create a new cluster's first member from a FILE that `wraft backup` has written."""
+    if state_name is None:
+        raise InvalidArgument(
+            "no State specified: pass the same --state as to the cluster's `wraft run`"
+        )
     path = data_directory(options)
     saved = BackupFile.read(file)
     node_id = new_member_id(name or default_name(path))
-    state = None if promote is None else _load_released(promote)
-    reference = saved.state if state is None else reference_of(state)
+    reference, _ = locate_state(state_name)
+    state = _load_released(state_name) if promote else None
     identity = Identity(node_id=node_id, cluster_name="restored", state=reference)
     logging.getLogger("wraft.core").addHandler(logging.NullHandler())  # It warns of a recovery.
     with closing(DataDirectory.open(path, create=True)) as directory:
@@ -91,7 +108,8 @@ def restore(
         )
         directory.save_identity(identity)  # Last, so that no member starts from half a restore.
     text = (
-        f"Restored the cluster {saved.cluster} ({reference}) as of {saved.created}.\n"
+        f"Restored the cluster {printable(saved.cluster)} ({reference}) as of "
+        f"{printable(saved.created)}.\n"
         f"Start {node_id} with `wraft run --data {path} ...`, and the others in new directories.\n"
         f"{REPLACE_COPIES_FIRST}"
     )

@@ -10,7 +10,14 @@ from typing import Any, Final
 import click
 import msgspec
 
-from wraft.cli.unstable.options import Command, Decorator, combine, hide_secrets, option
+from wraft.cli.unstable.options import (
+    Command,
+    Decorator,
+    combine,
+    escape_controls,
+    hide_secrets,
+    option,
+)
 from wraft.core import InvalidConfig, RaftError
 from wraft.core.interfaces import S_co
 from wraft.core.unstable import MAX_COUNT, check_no_token, printable
@@ -329,15 +336,22 @@ def _read_secret(file: Path, what: str, variable: str) -> str:
 # --- output ---------------------------------------------------------------------------------------
 
 
-def write_line(text: str) -> None:
-    """Print a line and flush it, in case the output is a pipe."""
+def write_line(text: str, *, is_data: bool = False) -> None:
+    """Print a line and flush it, in case the output is a pipe.
+
+    Control characters are escaped, because the text may come from a file or another machine.
+
+    :param is_data: the text is a stored value, which a pipe or a file must receive unchanged
+    """
+    if not is_data or sys.stdout.isatty():
+        text = escape_controls(text)
     sys.stdout.write(f"{text}\n")
     sys.stdout.flush()
 
 
 def write_notice(text: str) -> None:
-    """Print a line to standard error."""
-    click.echo(text, err=True)
+    """Print a line to standard error, with control characters escaped."""
+    click.echo(escape_controls(text), err=True)
 
 
 def write_json(value: Any, *, indent: int = 0) -> None:

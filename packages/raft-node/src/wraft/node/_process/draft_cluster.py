@@ -19,6 +19,7 @@ from typing import Any, Final
 import click
 
 from wraft import core
+from wraft.cli.unstable.options import escape_controls
 from wraft.cli.unstable.watching import stop_on_signals
 from wraft.core import Config, Node, RaftError, Refused, StateChecks, Stopped
 from wraft.core.errors import UnsupportedVersion
@@ -161,14 +162,15 @@ def _instructions(kind: type, directory: Path, port: int, token: str) -> str:
 def _show_command(command: object, outcome: object) -> None:
     call = _shortened(command)
     if isinstance(outcome, Refused):
-        click.echo(f"{call} was refused: {outcome}")
+        text = f"{call} was refused: {outcome}"
     elif isinstance(outcome, Exception):
         error = traceback.TracebackException.from_exception(outcome)
         frames = [one for one in error.stack if not Path(one.filename).is_relative_to(_CORE)]
         lines = [*traceback.format_list(frames), *error.format_exception_only()]
-        click.echo(f"{call} has failed:\n{''.join(lines)}", nl=False)
+        text = f"{call} has failed:\n{''.join(lines).rstrip()}"
     else:
-        click.echo(f"{call} -> {_shortened(outcome)}")
+        text = f"{call} -> {_shortened(outcome)}"
+    click.echo(escape_controls(text))
 
 
 def _shortened(value: object) -> str:
@@ -181,7 +183,7 @@ def _shortened(value: object) -> str:
 @cache
 def _show_once(text: str) -> None:
     """All three members find the same mistakes."""
-    click.echo(text)
+    click.echo(escape_controls(text))
 
 
 def _main(reference: str, directory: str, port: str, *flags: str) -> None:

@@ -7,6 +7,7 @@ from typing import Any, Final
 import msgspec
 
 from wraft.cli.unstable.open_files import OpenFileReports
+from wraft.cli.unstable.options import escape_controls
 from wraft.core import events
 from wraft.core.unstable import printable
 from wraft.node._member.network import describe_keeper, explain_refusal, for_operator
@@ -45,7 +46,7 @@ class JsonFormatter(logging.Formatter):
         }
         if record.exc_info:
             fields["exception"] = self.formatException(record.exc_info)
-        return msgspec.json.encode(fields).decode()
+        return escape_controls(msgspec.json.encode(fields).decode())
 
 
 def configure(level: str, *, as_json: bool) -> None:
