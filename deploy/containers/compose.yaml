@@ -8,6 +8,7 @@ name: wraft
 
 x-common: &common
   restart: unless-stopped
+  mem_limit: 1g  # See "Memory" in docs/reference/introducer.md.
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]

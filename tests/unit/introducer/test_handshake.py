@@ -1,6 +1,7 @@
 import asyncio
 import json
 import time
+from pathlib import Path
 
 import jwt
 import pytest
@@ -8,6 +9,8 @@ from websockets.datastructures import Headers
 from websockets.http11 import Request, Response
 
 from tests.unit.introducer.clients import TIMEOUT, Client, join_both, request
+from tests.unit.web.http_requests import UPGRADE as UPGRADE_HEADERS
+from tests.unit.web.http_requests import ask
 from wraft import introducer
 from wraft.introducer import Limits
 from wraft.introducer._handshake import Handshake, Visitor
@@ -96,6 +99,35 @@ async def test_only_pages_of_allowed_origins_can_connect(
         response, _, body = await request(server, "/v1", *UPGRADE, *headers)
         assert response == status
         assert ("--origin" in body) == (status == 403)
+
+
+@pytest.mark.parametrize(
+    "headers, statuses",
+    [
+        ({"Host": "localhost:8000"}, [101, 101]),
+        ({"Host": "a.localhost:9000", "Origin": "http://a.localhost:9000"}, [101, 101]),
+        ({"Host": "localhost:8000", "Origin": "https://friend.example"}, [101, 101]),
+        ({"Host": "localhost:8000", "Origin": "https://evil.example"}, [403, 403]),
+        ({"Host": "localhost:8000", "Origin": "http://localhost:3000"}, [403, 403]),
+        ({"Host": "localhost:8000", "Origin": "null"}, [403, 403]),
+        ({"Host": "any.example:8000", "Origin": "http://any.example:8000"}, [101, 403]),
+        ({"X-Forwarded-Host": "tunnel.example", "Origin": "https://tunnel.example"}, [101, 403]),
+    ],
+    ids=["program", "own", "friend", "other", "other port", "sandbox", "rebinding", "tunnel"],
+)
+async def test_a_development_server_admits_only_its_own_pages(
+    tmp_path: Path, headers: dict[str, str], statuses: list[int]
+) -> None:
+    origins = ["https://friend.example"] if "friend" in headers.get("Origin", "") else None
+    everywhere = "0.0.0.0"  # as in a container
+    async with introducer.serve(
+        everywhere, is_local=True, keep=str(tmp_path), origins=origins
+    ) as server:
+        for path, status in zip(("/v1", "/keeper/v1"), statuses, strict=True):
+            response, _ = await asyncio.to_thread(
+                ask, server.port, path, **headers, **UPGRADE_HEADERS
+            )
+            assert response.status == status
 
 
 # -------------------------------------------------------------------------------- addresses, tokens

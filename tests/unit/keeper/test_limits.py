@@ -211,7 +211,7 @@ async def test_the_share_of_an_address_shrinks_with_the_disk(
 async def test_the_waiting_requests_of_an_address_have_a_limit(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("wraft.keeper._server._ADDRESS_PENDING_BYTES", 500_000, raising=False)
+    monkeypatch.setattr("wraft.keeper._server._TOTAL_PENDING_BYTES", 1_000_000)
     disk = threading.Event()
     async with (
         keeper(tmp_path) as server,
@@ -235,19 +235,37 @@ async def test_the_waiting_requests_of_an_address_have_a_limit(
         await first.append(b"milk")
 
 
-async def test_the_incomplete_messages_of_an_address_have_a_limit(
+async def test_the_waiting_requests_of_all_addresses_have_a_limit(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("wraft.introducer._clients._MAX_INCOMPLETE", 500_000, raising=False)
+    monkeypatch.setattr("wraft.keeper._server._TOTAL_PENDING_BYTES", 1_000_000)
+    disk = threading.Event()
+    async with (
+        keeper(tmp_path) as server,
+        from_address(server.port, "192.0.2.1", 0) as first,
+        from_address(server.port, "192.0.2.2", 1) as second,
+    ):
+        for client in first, second:
+            await client.enter()
+        assert server._keeper is not None
+        server._keeper._jobs._thread.submit(disk.wait)
+        try:
+            await first.post(first.next_entries([bytes(600_000)]))
+            await eventually(lambda: server.metrics.keeper["requests"] == 1)
+            assert "is busy" in (await refusal_of(second, bytes(600_000))).message
+        finally:
+            disk.set()
 
-    async def begin_message(client: KeeperClient) -> None:
+
+async def test_the_incomplete_messages_of_an_address_have_a_limit(tmp_path: Path) -> None:
+    async def begin_message(client: KeeperClient, size: int) -> None:
         client.socket.transport.write(
-            Frame(Opcode.BINARY, bytes(300_000), fin=False).serialize(mask=True)
+            Frame(Opcode.BINARY, bytes(size), fin=False).serialize(mask=True)
         )
         await (await client.socket.ping())
 
     async with (
-        keeper(tmp_path) as server,
+        keeper(tmp_path, "--address-buffer-bytes=8000000") as server,
         from_address(server.port, "192.0.2.1", 0) as first,
         from_address(server.port, "192.0.2.1", 1) as second,
         from_address(server.port, "192.0.2.1", 2) as third,
@@ -255,14 +273,17 @@ async def test_the_incomplete_messages_of_an_address_have_a_limit(
     ):
         for client in first, second, third, ann:
             await client.enter()
-        await begin_message(first)
-        await begin_message(ann)
+        await begin_message(ann, 4_100_000)
+        await begin_message(first, 4_100_000)
+        await begin_message(second, 4_000_000)
         with pytest.raises(ConnectionClosed):
-            await begin_message(second)
+            await first.expect(Copy)
+        assert server.metrics.refusals == {"buffers_full": 1}
         await eventually(lambda: server.metrics.keeper["members"] == 3)
         for _ in range(3):  # Neither complete messages nor closed connections count.
-            await third.append(bytes(150_000))
-        for client in first, ann:
+            await third.append(bytes(2_000_000))
+        assert server.metrics.refusals == {"buffers_full": 1}
+        for client in second, ann:
             client.socket.transport.abort()
 
 

@@ -14,3 +14,13 @@ def test_an_address_is_forgotten_when_it_could_do_no_more_than_a_new_one() -> No
     addresses.find("new", 122.0)
     assert len(addresses) == 2
     assert addresses.find("connected", 122.0) is connected
+
+
+def test_a_flood_of_addresses_is_not_remembered() -> None:
+    addresses = AddressLimits(Limits())
+    connected = addresses.find("connected", 0.0)
+    connected.connections = 1
+    for number in range(30_000):
+        addresses.find(str(number), 0.0)
+    assert len(addresses) < 25_000
+    assert addresses.find("connected", 0.0) is connected

@@ -131,6 +131,8 @@ _LIMITS = {
     "connections": "maximum concurrent connections",
     "address_connections": "maximum concurrent connections per client address",
     "address_attempts": "maximum new connections per minute per client address",
+    "buffer_bytes": "maximum memory for unfinished uploads and downloads, in bytes",
+    "address_buffer_bytes": "maximum memory for those of one client address, in bytes",
 }
 
 _KEEPER_LIMITS = {

@@ -1,8 +1,8 @@
 """The server's WebSockets: passes client frames to the room rules, and sends the answers.
 
 The `websockets` library handles the handshake and framing. This module adds what a public server
-needs: limits on connections that have not opened yet, on control frames, and on how much is read
-from one client before the next gets its turn.
+needs: limits on connections that have not opened yet, on control frames, on the memory of
+unfinished transfers, and on how much is read from one client before the next gets its turn.
 
 Clients affect each other only through queues that never block, so a slow client or an exception
 concerns only its own connection.
@@ -10,6 +10,7 @@ concerns only its own connection.
 
 import asyncio
 import contextlib
+import copy
 import logging
 from collections import OrderedDict
 from collections.abc import Callable, Coroutine, Iterable
@@ -17,13 +18,14 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final, cast
 
 from msgspec.structs import replace
-from websockets.asyncio.server import Server, ServerConnection, broadcast, serve
+from websockets.asyncio.server import Server, ServerConnection, serve
 from websockets.exceptions import ConnectionClosed
 from websockets.frames import Frame, Opcode
 from websockets.http11 import Request, Response
 from websockets.protocol import State
 from websockets.server import ServerProtocol
 
+from wraft.introducer._buffers import Buffer, Buffers
 from wraft.introducer._connection import ClientSocket, Service
 from wraft.introducer._frames import INTERNAL_ERROR, Closing
 from wraft.introducer._handshake import Handshake, Visitor
@@ -53,8 +55,13 @@ _OVERSIZE_FACTOR: Final = 4
 `too_large` rejection. For larger ones the library closes the connection with code 1009."""
 _KEEPER_QUEUE_BYTES: Final = 8 << 20
 """Bytes that can wait for a client of the keeper: twice its largest frame."""
-_MAX_INCOMPLETE: Final = 64 << 20
-"""The limit of `AddressUse.incomplete_bytes`. A client can leave a message incomplete forever."""
+_FRAGMENT_BYTES: Final = 16_384
+"""Longer frames are sent in fragments. Otherwise asyncio would copy all of a frame for each
+receiver, and a ping would wait behind it until a client on a slow network times out."""
+_FRAME_OVERHEAD: Final = 256
+"""The memory of the objects around a stored frame, which matters if a client sends tiny ones."""
+_DOWNLOAD_BYTES: Final = 24_576
+"""The memory of a download's current piece and its open file."""
 _DOWNLOAD_SECONDS: Final = 900.0
 """The timeout for downloading one file of a site. Enough for Python at 30 kbit/s."""
 
@@ -72,6 +79,7 @@ class Clients:
         self.introducer = introducer
         self.handshake = handshake
         self.limits = settings.limits
+        self.buffers = Buffers(settings.limits)
         self.keeper = keeper
         self.log_clients = settings.log_clients
         self.read_buffer = memoryview(bytearray(_READ_BYTES))
@@ -96,6 +104,7 @@ class Clients:
             close_timeout=self.limits.close_seconds,
             ping_interval=None,  # The library's ping waits forever for a client that does not read.
             max_queue=None,  # `run` takes each message immediately, and pauses reading itself.
+            write_limit=0,  # Write the next fragment only when the kernel has taken the last one.
             logger=LIBRARY_LOGGER,
             backlog=BACKLOG,
         )
@@ -144,14 +153,21 @@ class _MeteredProtocol(ServerProtocol):
 
     unpaid_frames = 0
     """Pings, pongs and fragments."""
+    stored_frames = 0
+    """Those of them that may still take memory, as part of a message or as an unsent pong."""
 
     def events_received(self) -> list[Any]:
         events = super().events_received()
-        for event in events:
+        for index, event in enumerate(events):
             if not isinstance(event, Frame):
                 continue
+            if len(event.data) > _FRAME_OVERHEAD:
+                # The parser keeps its last frame for as long as the client stays silent.
+                events[index] = copy.copy(event)
+                event.data = b""
             if event.opcode in {Opcode.PING, Opcode.PONG} or not event.fin:
                 self.unpaid_frames += 1
+                self.stored_frames += 1
         return events
 
     def send_response(self, response: Response) -> None:
@@ -176,6 +192,12 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
         super().__init__(self._metered, server, **options)
         self._clients = clients
         self._tcp: asyncio.Transport
+        self._buffer: Buffer
+        self._handshake_bytes = 0
+        """The memory of the HTTP request, and of the download that answers it."""
+        self._frame = b""
+        """The frame that is being sent in fragments, of which `_sent` bytes have been written."""
+        self._sent = 0
         self._visitor: Visitor
         self._connection: ClientSocket | None = None
         """None until the WebSocket is open."""
@@ -198,7 +220,12 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
 
     async def answer(self, request: Request) -> Response | None:
         """Return the response to the HTTP request, or None to open the WebSocket."""
-        answer = self._clients.handshake.answer(self.peer, request, _now())
+        clients = self._clients
+        clients.buffers.release(self._buffer)  # Behind a proxy, only now is the address known.
+        self._buffer.address = clients.handshake.address_of(self.peer, request)
+        self._handshake_bytes += _FRAME_OVERHEAD * sum(1 for _ in request.headers.raw_items())
+        self._count_buffers()
+        answer = clients.handshake.answer(self.peer, request, _now())
         if isinstance(answer, Response):
             return answer
         if isinstance(answer, Visitor):
@@ -211,6 +238,7 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
     async def _send_download(self, download: Download) -> None:
         """Send it as fast as the client reads. The library would hold all of it in memory."""
         self._resumed = asyncio.Event()
+        self._handshake_bytes += _DOWNLOAD_BYTES
         if not self._is_closing:
             self._set_timer(_DOWNLOAD_SECONDS, self.abort)
         async with contextlib.aclosing(download):
@@ -219,6 +247,7 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
                     return
                 self._resumed.clear()
                 self._tcp.write(piece)
+                self._count_buffers()
                 await (asyncio.sleep(0) if self._is_writable else self._resumed.wait())
         with contextlib.suppress(OSError):  # The client has gone.
             self._tcp.write_eof()
@@ -230,8 +259,8 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
         connection = self._open()
         try:
             with contextlib.suppress(ConnectionClosed):
-                async for message in self:
-                    self._on_message(connection, message)
+                while True:  # A loop variable would keep each message until the next one.
+                    self._on_message(connection, await self.recv())
         except Exception:
             logger.exception("failed %s", self._label)
             connection.close(INTERNAL_ERROR)
@@ -255,21 +284,73 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
     def flush(self) -> None:
         """Send queued frames as fast as the client reads them, and then close if requested."""
         connection = self._connection
-        if connection is None or self._tcp.is_closing():
+        if connection is None:
             return
-        while self._is_writable and (frame := connection.take()) is not None:
-            # Unlike `send`, this does not wait. The queue of `connection` is the backpressure.
-            broadcast((self,), frame, text=not self._visitor.wants_keeper)
+        if self._tcp.is_closing():
+            self._drop_unsent()
+            return
+        while self._is_writable and self._send_fragment(connection):
             if self._tcp.is_closing():
                 return
         if (closing := connection.closing) is not None:
             self._begin_closing()
             if self._is_writable and self.state is State.OPEN:
                 self._clients.spawn(self.close(closing.code, closing.reason))
+        self._count_buffers()
+
+    def _send_fragment(self, connection: ClientSocket) -> bool:
+        """Write the next part of the queue. Returns False if there is nothing to send."""
+        if self.state is not State.OPEN:
+            return False
+        if not self._frame:
+            self._frame = connection.take() or b""
+        if not self._frame:
+            return False
+        start = self._sent
+        self._sent += _FRAGMENT_BYTES
+        data = self._frame[start : self._sent]
+        is_last = self._sent >= len(self._frame)
+        if is_last:
+            self._frame = b""
+            self._sent = 0
+        # Unlike `send`, this does not wait. The queue of `connection` is the backpressure.
+        if start:
+            self._metered.send_continuation(data, is_last)
+        elif self._visitor.wants_keeper:
+            self._metered.send_binary(data, is_last)
+        else:
+            self._metered.send_text(data, is_last)
+        self.send_data()
+        return True
+
+    def _count_buffers(self) -> None:
+        """Report all that is held for this client, which may evict it or others."""
+        if self._tcp.is_closing():
+            return
+        protocol = self._metered
+        if self._is_writable and protocol.current_size is None:
+            protocol.stored_frames = 0
+        frames, queued = self._connection.queued if self._connection else (0, 0)
+        incoming = len(protocol.reader.buffer) + (protocol.current_size or 0)
+        outgoing = queued + self._tcp.get_write_buffer_size()
+        overhead = self._handshake_bytes + _FRAME_OVERHEAD * (frames + protocol.stored_frames)
+        size = incoming + outgoing + overhead
+        self._clients.buffers.update(self._buffer, size, self._frame, _now())
+
+    def _evict(self) -> None:
+        self._clients.introducer.metrics.refusals["buffers_full"] += 1
+        self.abort()  # An explanation would have to wait behind the data that is stuck.
 
     def abort(self) -> None:
         """End the TCP connection immediately."""
         self._tcp.abort()
+        self._drop_unsent()
+
+    def _drop_unsent(self) -> None:
+        self._frame = b""
+        if self._connection is not None:
+            self._connection.clear()
+        self._clients.buffers.release(self._buffer)
 
     def set_reading(self, *, is_reading: bool) -> None:
         if is_reading:
@@ -289,6 +370,7 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         super().connection_made(transport)
         self._tcp = cast(asyncio.Transport, transport)
+        self._buffer = Buffer(self._clients.handshake.address_of(self.peer), self._evict)
         self._set_timer(self._clients.limits.join_seconds, self.abort)
         self._clients.add(self)
 
@@ -306,10 +388,13 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
             self._begin_closing()
         if self._keeper_socket is not None:
             self._keeper_socket.pay(nbytes / BYTES_PER_TOKEN)
-            self._keeper_socket.add_incomplete(nbytes)
         while self._metered.unpaid_frames > 0 and self._connection is not None:
             self._metered.unpaid_frames -= 1
             self._clients.flush(self._clients.introducer.on_other_frame(self._connection, _now()))
+        if self._connection is None:
+            self._handshake_bytes += nbytes
+        self._buffer.moved_at = _now()
+        self._count_buffers()
 
     def pause_writing(self) -> None:
         super().pause_writing()
@@ -317,6 +402,7 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
 
     def resume_writing(self) -> None:
         super().resume_writing()
+        self._buffer.moved_at = _now()
         self._is_writable = True
         if self._resumed is not None:
             self._resumed.set()
@@ -329,8 +415,7 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
             self._timer.cancel()
         if self._resumed is not None:
             self._resumed.set()
-        if self._keeper_socket is not None:
-            self._keeper_socket.forget_incomplete()
+        self._drop_unsent()
         self._clients.remove(self)
 
     # ------------------------------------------------------------------------------------ its life
@@ -355,6 +440,10 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
         for message in self.request, self.response:  # The library keeps both until the end.
             if message is not None:
                 message.headers.clear()
+        if self.request is not None:
+            self.request.path = ""
+        self._handshake_bytes = 0
+        self._count_buffers()
         if not self._is_closing:
             self._allowance = None
             clients.expendable.pop(self, None)
@@ -460,23 +549,10 @@ class _KeeperSocket:
         self._connection = connection
         self._keeper = keeper
         self._holds = 0
-        self._incomplete = 0
         self._is_paying = False
         self._member = keeper.connect(self, visitor.address)
 
-    def add_incomplete(self, size: int) -> None:
-        """Count bytes of the next message, and disconnect if the address has too many of them."""
-        if (use := self._connection.address_use) is not None:
-            self._incomplete += size
-            use.incomplete_bytes += size
-            if use.incomplete_bytes > _MAX_INCOMPLETE and self._incomplete > _READ_BYTES:
-                self._websocket.abort()
-
-    def forget_incomplete(self) -> None:
-        self.add_incomplete(-self._incomplete)
-
     def receive(self, message: str | bytes) -> None:
-        self.forget_incomplete()
         if self._connection.closing is None:
             self.pay(1)
             self._keeper.on_frame(self._member, message)

@@ -2,25 +2,12 @@
 
 from collections import deque
 from collections.abc import Callable, Iterator
-from typing import Final
 
 from msgspec import Struct
 
 from wraft.introducer._frames import Closing, RejectionError, encode
 from wraft.introducer._limits import AddressUse, Limits, TokenBucket
 from wraft.transport.common.unstable.signalling import Rejection
-
-_MAX_WAITING: Final = 128 << 20
-"""The total of queued bytes above which clients with long queues get nothing more."""
-
-
-class Waiting:
-    """The total size of all send queues of an introducer."""
-
-    __slots__ = ("bytes",)
-
-    def __init__(self) -> None:
-        self.bytes = 0
 
 
 def _encode_refusal(refusal: RejectionError) -> bytes:
@@ -41,12 +28,9 @@ class ClientSocket:
     closes the WebSocket.
 
     :param number: counts connections, so the newer one of two has the higher number
-    :param waiting: the total that all connections share
     """
 
-    def __init__(
-        self, service: Service, now: float, number: int = 0, waiting: Waiting | None = None
-    ) -> None:
+    def __init__(self, service: Service, now: float, number: int = 0) -> None:
         self.number = number
         self.room: str | None = None
         """None before the client has joined a room, and after it has left."""
@@ -57,7 +41,6 @@ class ClientSocket:
         self.closing: Closing | None = None
         """How to close the connection. Once it is set, no frame is added."""
         self.bucket = TokenBucket(service.limits.rate, service.limits.burst, now)
-        self.waiting = waiting or Waiting()
         self.service = service
         self._queue: deque[bytes] = deque()
         self._queue_bytes = 0
@@ -73,11 +56,8 @@ class ClientSocket:
         size = self._queue_bytes + len(frame)
         if len(self._queue) >= limits.queue_frames or size > limits.queue_bytes:
             return False
-        if self.waiting.bytes > _MAX_WAITING and size > 2 * limits.message_bytes:
-            return False
         self._queue.append(frame)
         self._queue_bytes = size
-        self.waiting.bytes += len(frame)
         return True
 
     def take(self) -> bytes | None:
@@ -86,12 +66,10 @@ class ClientSocket:
             return None
         frame = self._queue.popleft()
         self._queue_bytes -= len(frame)
-        self.waiting.bytes -= len(frame)
         return frame
 
     def clear(self) -> None:
         self._queue.clear()
-        self.waiting.bytes -= self._queue_bytes
         self._queue_bytes = 0
 
     def close(self, closing: Closing, last_frame: bytes | None = None) -> None:
@@ -125,7 +103,6 @@ class Connections:
     """
 
     def __init__(self) -> None:
-        self.waiting = Waiting()
         self._all: set[ClientSocket] = set()
         self._by_address: dict[AddressUse, dict[ClientSocket, None]] = {}
         """The connections of each address, oldest first."""

@@ -113,7 +113,11 @@ class Handshake:
         """
         if self._addresses.is_proxy(peer):
             return True  # the request tells whose connection it is
-        return self._introducer.may_connect(self._addresses.find(peer, ()), now)
+        return self._introducer.may_connect(self.address_of(peer), now)
+
+    def address_of(self, peer: str, request: Request | None = None) -> str | None:
+        """Return the address that a client's limits apply to. See `ClientAddresses.find`."""
+        return self._addresses.find(peer, request.headers.get_all(HEADER) if request else ())
 
     def answer(self, peer: str, request: Request, now: float) -> Response | Download | Visitor:  # noqa: PLR0911  one for each answer
         """Return a page, or a `Visitor` if a WebSocket should open. See `may_connect`."""
@@ -125,9 +129,8 @@ class Handshake:
                 "Open this site at localhost. To allow other host names, start the server with"
                 " `--host 0.0.0.0` (for `make demo`: HOST=0.0.0.0), or with `--domain NAME`.\n",
             )
-        forwarded = request.headers.get_all(HEADER)
-        address = self._addresses.find(peer, forwarded)
-        if forwarded and not self._addresses.is_proxy(peer):
+        address = self.address_of(peer, request)
+        if HEADER in request.headers and not self._addresses.is_proxy(peer):
             self._warn_of_unknown_proxy()
         path = request.path.partition("?")[0]
         if settings.site and path not in {WEBSOCKET_PATH, KEEPER_PATH, *self._pages}:
@@ -154,7 +157,7 @@ class Handshake:
                 http.HTTPStatus.NOT_FOUND,
                 f"Not found. Open a WebSocket at {WEBSOCKET_PATH}, or see {HEALTH_PATH}.\n",
             )
-        if not self._is_allowed(request.headers.get_all("Origin")):
+        if not self._is_allowed(request, wants_keeper=path == KEEPER_PATH):
             return self._reject(
                 http.HTTPStatus.FORBIDDEN,
                 "This introducer does not serve pages from this origin. Its operator can allow it"
@@ -184,8 +187,21 @@ class Handshake:
             return None
         return f"{error}. Reload the page. If that does not help, tell the owner of the site."
 
-    def _is_allowed(self, origins: list[str]) -> bool:
-        return self._settings.origins is None or self._settings.origins.issuperset(origins)
+    def _is_allowed(self, request: Request, *, wants_keeper: bool) -> bool:
+        settings = self._settings
+        if settings.origins is None and not settings.is_local:
+            return True
+        allowed = set(settings.origins or ())
+        if settings.is_local:
+            # Its own pages. A container or a tunnel may change the name and the port, so only the
+            # request knows them. A page cannot set these headers for a WebSocket.
+            headers = request.headers
+            hosts = [*headers.get_all("Host"), *headers.get_all("X-Forwarded-Host")]
+            if wants_keeper and settings.keeping and not settings.keeping.hosts:
+                # Another site can point its own name at this machine.
+                hosts = list(filter(_LOCAL_HOST.fullmatch, hosts))
+            allowed.update(f"{scheme}://{host}" for scheme in _DEFAULT_PORTS for host in hosts)
+        return allowed.issuperset(request.headers.get_all("Origin"))
 
     def _reject(self, status: http.HTTPStatus, reason: str) -> Response:
         self._introducer.metrics.rejections[str(status)] += 1

@@ -47,6 +47,11 @@ class Limits(Struct, frozen=True, kw_only=True):
     """Frames that may be queued for one connection before it is closed."""
     queue_bytes: Annotated[int, Meta(ge=32_768)] = 1 << 20
     """Bytes that may be queued for one connection before it is closed."""
+    buffer_bytes: Annotated[int, Meta(ge=8_000_000)] = 64_000_000
+    """Memory for the messages and downloads of all clients that are partly received or not yet
+    sent. Above it, the address that holds the most loses its largest or most stalled connection."""
+    address_buffer_bytes: Annotated[int, Meta(ge=8_000_000)] = 32_000_000
+    """The same for one address. A message of the keeper can have 4 MiB."""
     join_seconds: Seconds = 10.0
     """The timeout for the WebSocket handshake, and again for the `join` frame."""
     ping_seconds: Seconds = 10.0
@@ -129,17 +134,17 @@ def shared_bucket(rate: float, now: float) -> TokenBucket:
 
 _SWEEP_SECONDS = 60.0
 """The interval at which idle addresses are forgotten."""
+_MAX_IDLE_ADDRESSES = 20_000
+"""Beyond this, addresses without connections are forgotten, even if that refills their tokens."""
 
 
 class AddressUse:
     """The resources that one client address is using."""
 
-    __slots__ = ("attempts", "connections", "frames", "incomplete_bytes", "keeper_frames")
+    __slots__ = ("attempts", "connections", "frames", "keeper_frames")
 
     def __init__(self, limits: Limits, now: float) -> None:
         self.connections = 0
-        self.incomplete_bytes = 0
-        """The size of the messages to the keeper that have only partly arrived."""
         self.attempts = TokenBucket(limits.address_attempts / 60, limits.address_attempts, now)
         self.frames = shared_bucket(limits.address_rate, now)
         self.keeper_frames = shared_bucket(limits.address_rate, now)
@@ -161,6 +166,8 @@ class AddressLimits:
     def find(self, address: str, now: float) -> AddressUse:
         if now - self._swept_at >= _SWEEP_SECONDS:
             self._forget_idle(now)
+        if len(self._uses) > self._limits.connections + _MAX_IDLE_ADDRESSES:
+            self._uses = {known: use for known, use in self._uses.items() if use.connections}
         use = self._uses.get(address)
         if use is None:
             use = self._uses[address] = AddressUse(self._limits, now)

@@ -43,7 +43,7 @@ class Metrics(Struct):
     signals: int = 0
     signal_bytes: int = 0
     refusals: Counter[str] = field(default_factory=Counter)
-    """By the code of the `refused` frame."""
+    """By the code of the `refused` frame, or "buffers_full" for a connection that was evicted."""
     rejections: Counter[str] = field(default_factory=Counter)
     """HTTP requests that got no WebSocket, by the status of the response."""
     keeper: dict[str, int] = field(default_factory=dict)

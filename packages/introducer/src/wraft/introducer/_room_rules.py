@@ -108,9 +108,7 @@ class Introducer:
         """
         self._last_number += 1
         self.metrics.opened += 1
-        connection = ClientSocket(
-            service or self._service, now, self._last_number, self._connections.waiting
-        )
+        connection = ClientSocket(service or self._service, now, self._last_number)
         if self._stopped:
             self._end(connection, GOING_AWAY, "lost")
             return connection, self._take_ready()

@@ -35,7 +35,7 @@ class Settings(Struct, frozen=True, kw_only=True):
     limits: Limits = Limits()
     ice_servers: IceServers = IceServers()
     origins: frozenset[str] | None = None
-    """In the form of browsers: see `parse_origin`. None allows all."""
+    """In the form of browsers: see `parse_origin`. None allows all, unless `is_local`."""
     trusted_proxies: tuple[str, ...] = THIS_MACHINE
     token_secret: str = ""
     metrics_address: tuple[str, int] | None = None

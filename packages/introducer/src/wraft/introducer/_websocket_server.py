@@ -39,6 +39,8 @@ if TYPE_CHECKING:
 _SEND_BUFFER_BYTES: Final = 32_768
 """Enough for 160 KB/s to the other side of the world. With Linux's default of up to 4 MB per
 connection, a few hundred hostile clients could exhaust the kernel's socket memory."""
+_RECEIVE_BUFFER_BYTES: Final = 65_536
+"""Linux would let it grow to megabytes, which stay filled while reading is paused."""
 _LOOPBACK: Final = ("127.0.0.1", "::1", "localhost")
 
 
@@ -154,6 +156,7 @@ class Server:
             exits.push_async_callback(self._clients.stop, self._listener)
             for listening in self._listener.sockets:  # Accepted sockets inherit the option.
                 listening.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, _SEND_BUFFER_BYTES)
+                listening.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, _RECEIVE_BUFFER_BYTES)
             self._renew_credentials_later()
             self._exits = exits.pop_all()
         return self
@@ -244,8 +247,9 @@ def serve(
     :param keep: also run a keeper, with its database in this directory; see `--keep`
     :param keep_hosts: the host names at which members reach the keeper; see `--keep-host`
     :param site: for `wraft web`; yields the HTTP response to a request for any other path
-    :param is_local: this is a development server. Its keeper serves `localhost` on any port. On a
-        loopback address, it rejects requests for other host names, to prevent DNS rebinding
+    :param is_local: this is a development server. It admits only its own pages and those of
+        `origins`, and its keeper serves `localhost` on any port. On a loopback address, it rejects
+        requests for other host names, to prevent DNS rebinding
     :raises TypeError: a list is given as a single string.
     :raises ValueError: the port is out of range, the secret is too short, or an origin, proxy or
         host name is malformed.

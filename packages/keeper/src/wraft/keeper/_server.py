@@ -42,10 +42,13 @@ _CONNECT_AGAIN: Final = 1012
 
 _PENDING_BYTES: Final = 256 * 1024
 """Reading from a member pauses while its pending requests exceed this size."""
-_ADDRESS_PENDING_BYTES: Final = 64 << 20
-"""While the pending requests of an address exceed this size, a further one ends its connection."""
 _REQUEST_BYTES: Final = 16 * 1024
-"""The overhead charged per request, in addition to its size."""
+"""The overhead that each request adds towards `_PENDING_BYTES`."""
+_TOTAL_PENDING_BYTES: Final = 32_000_000
+"""The memory for all pending requests. An address may use only as much as remains free, which
+leaves space for the others. A request beyond that ends its connection."""
+_JOB_BYTES: Final = 2048
+"""The memory of a pending request without its data."""
 _LONGEST_CLUSTER_ID: Final = 230
 """Bytes. With more, the header of a reply could exceed its 255 bytes."""
 _LONGEST_NOOP: Final = 256
@@ -154,6 +157,7 @@ class KeeperServer:
         self._viewers = Viewers(self._jobs, limits)
         self._statistics = Statistics()
         self._pending: Counter[str | None] = Counter()
+        self._total_pending = 0
         self._created: Counter[str] = Counter()
         """Today's new copies of each address. Only the thread of the database uses it."""
         self._created_day = 0
@@ -389,14 +393,20 @@ class KeeperServer:
     ) -> None:
         """Run a job for a member. Its answer is `Copy`, unless the job is a request of Raft."""
         weight = _REQUEST_BYTES + (request_bytes or 0)
+        size = _JOB_BYTES + (request_bytes or 0)
         address = connection.address
-        if address is not None and self._pending[address] > _ADDRESS_PENDING_BYTES:
-            raise RejectionError("limit", "Your network is sending too much. Try again later.")
-        self._pending[address] += weight
+        used = 0 if address is None else self._pending[address]
+        if used + size > _TOTAL_PENDING_BYTES - self._total_pending:
+            raise RejectionError(
+                "limit", "The server is busy, or your network is sending too much. Try again later."
+            )
+        self._pending[address] += size
+        self._total_pending += size
         connection.add_pending(weight)
 
         def done(outcome: _Outcome | RejectionError) -> None:
-            self._pending[address] -= weight
+            self._total_pending -= size
+            self._pending[address] -= size
             if not self._pending[address]:
                 del self._pending[address]
             connection.add_pending(-weight)

@@ -1,0 +1,107 @@
+"""Limits the memory of unfinished transfers, per client address and in total. No I/O and no clock.
+
+A client decides how long the server holds a message, by sending or reading it slowly. A timeout
+would also hit honest clients on slow networks, so connections are evicted only while a limit is
+exceeded. The victim belongs to the address that holds the most, and data counts for more the longer
+it has not moved. Rejecting new transfers instead would let stalled ones lock everyone else out.
+"""
+
+from collections import Counter
+from collections.abc import Callable
+
+from wraft.introducer._limits import Limits
+
+
+class Buffer:
+    """What the server holds for one connection. Only `Buffers` changes its size and its frame.
+
+    :param address: see `ClientAddresses.find`; None is subject only to the total limit
+    :param evict: ends the connection immediately
+    """
+
+    __slots__ = ("address", "evict", "frame", "moved_at", "size")
+
+    def __init__(self, address: str | None, evict: Callable[[], None]) -> None:
+        self.address = address
+        self.evict = evict
+        self.size = 0
+        """Bytes, without `frame`."""
+        self.frame = b""
+        """The frame that is being sent, which the viewers of a room share."""
+        self.moved_at = 0.0
+        """When the client last sent or accepted data."""
+
+    def cost(self, now: float) -> float:
+        return (self.size + len(self.frame)) * (1 + now - self.moved_at)
+
+
+class _Group:
+    """A set of buffers and their size, in which a shared frame counts once."""
+
+    def __init__(self) -> None:
+        self.buffers: dict[Buffer, None] = {}
+        self.size = 0
+        self._frames: Counter[int] = Counter()
+
+    def add(self, buffer: Buffer) -> None:
+        self.buffers[buffer] = None
+        key = id(buffer.frame)
+        self.size += buffer.size + (0 if key in self._frames else len(buffer.frame))
+        self._frames[key] += 1
+
+    def remove(self, buffer: Buffer) -> None:
+        del self.buffers[buffer]
+        key = id(buffer.frame)
+        self._frames[key] -= 1
+        if not self._frames[key]:
+            del self._frames[key]
+        self.size -= buffer.size + (0 if key in self._frames else len(buffer.frame))
+
+    def cost(self, now: float) -> float:
+        return sum(buffer.cost(now) for buffer in self.buffers)
+
+
+class Buffers:
+    """The buffers of all connections. All times are seconds of a monotonic clock."""
+
+    def __init__(self, limits: Limits) -> None:
+        self._limits = limits
+        self._all = _Group()
+        self._by_address: dict[str | None, _Group] = {}
+
+    def update(self, buffer: Buffer, size: int, frame: bytes, now: float) -> None:
+        """Record what a buffer holds now, and evict connections until the limits are met."""
+        if size == buffer.size and frame is buffer.frame:
+            return
+        if buffer not in self._all.buffers:
+            buffer.moved_at = now  # An idle connection was not stalled.
+        self.release(buffer)
+        if not size and not frame:
+            return
+        buffer.size = size
+        buffer.frame = frame
+        if (group := self._by_address.get(buffer.address)) is None:
+            group = self._by_address[buffer.address] = _Group()
+        group.add(buffer)
+        self._all.add(buffer)
+        while buffer.address is not None and group.size > self._limits.address_buffer_bytes:
+            self._evict_from(group, now)
+        while self._all.size > self._limits.buffer_bytes:
+            self._evict_from(max(self._by_address.values(), key=lambda each: each.cost(now)), now)
+
+    def release(self, buffer: Buffer) -> None:
+        """Stop counting a buffer until its next `update`. Idempotent."""
+        if buffer not in self._all.buffers:
+            return
+        self._all.remove(buffer)
+        group = self._by_address[buffer.address]
+        group.remove(buffer)
+        if not group.buffers:
+            del self._by_address[buffer.address]
+        buffer.size = 0
+        buffer.frame = b""
+
+    def _evict_from(self, group: _Group, now: float) -> None:
+        victim = max(group.buffers, key=lambda buffer: buffer.cost(now))
+        self.release(victim)
+        victim.evict()

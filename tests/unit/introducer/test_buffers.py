@@ -1,0 +1,55 @@
+"""Who is disconnected when unfinished transfers take too much memory."""
+
+from wraft.introducer import Limits
+from wraft.introducer._buffers import Buffer, Buffers
+
+MB = 1_000_000
+
+
+class Server:
+    def __init__(self) -> None:
+        self.buffers = Buffers(Limits(buffer_bytes=20 * MB, address_buffer_bytes=10 * MB))
+        self.evicted: list[str] = []
+
+    def hold(
+        self, name: str, address: str | None, size: int, frame: bytes = b"", now: float = 0.0
+    ) -> Buffer:
+        buffer = Buffer(address, lambda: self.evicted.append(name))
+        self.buffers.update(buffer, size, frame, now)
+        return buffer
+
+
+def test_an_address_over_its_limit_loses_a_stalled_connection_before_a_larger_one() -> None:
+    server = Server()
+    server.hold("other address", "home", 4 * MB)
+    server.hold("stalled", "school", 3 * MB)
+    server.hold("moving", "school", 4 * MB).moved_at = 5.0
+    server.hold("new", "school", 4 * MB, now=5.0)
+    assert server.evicted == ["stalled"]
+
+
+def test_a_full_server_evicts_from_the_address_that_holds_the_most() -> None:
+    server = Server()
+    server.hold("ann", "home", 4 * MB)
+    for number in range(30):
+        server.hold("eve", f"attacker {number % 3}", MB)
+    assert server.evicted == ["eve"] * 14
+
+
+def test_clients_without_an_address_have_only_the_total_limit() -> None:
+    server = Server()
+    for _ in range(6):
+        server.hold("local", None, 4 * MB)
+    assert server.evicted == ["local"]
+
+
+def test_a_shared_frame_counts_once_until_its_last_receiver_has_it() -> None:
+    server, frame = Server(), bytes(4 * MB)
+    viewers = [server.hold("viewer", "school", 1000, frame) for _ in range(1000)]
+    for viewer in viewers[1:]:
+        server.buffers.release(viewer)
+    assert server.evicted == []
+    server.hold("too much", "school", 7 * MB)
+    server.buffers.release(viewers[0])
+    server.hold("fits", "school", 7 * MB)
+    assert server.evicted == ["too much"]
