@@ -172,6 +172,7 @@ class _Page(AppProcess):
             showScreen=partial(setattr, self, "screen"),
             showError=self._show_error,
             requestUpdate=lambda _: self._request_update(),
+            checkLogin=lambda: None,
         )
         if self.device.update_cache() and self._is_reload:
             self._request_update()

@@ -285,7 +285,7 @@ async def test_on_this_machine_pages_find_three_hosts_and_the_keeper(site: Path)
         assert json.loads(ask(port, "/site.json")[1]) == {
             "introducer": "/v1",
             "hosts": [f"{name}.wraft.localhost" for name in "abc"],
-            "keepers": ["/keeper/v1"],
+            "keepers": ["./keeper/v1"],
         }
         async with KeeperClient(port) as ann:
             await ann.enter()

@@ -49,6 +49,10 @@ def test_on_an_unknown_host_there_are_no_other_links(address: PageAddress) -> No
         ("ws://{hostname}:9000/v1", HERE, "ws://wraft1.localhost:9000/v1"),
         ("wss://intro.example.org/v1", HERE, "wss://intro.example.org/v1"),
         ("/v1", HERE, "ws://wraft1.localhost:8000/v1"),
+        ("./v1", HERE, "ws://wraft1.localhost:8000/v1"),
+        ("./v1", HERE._replace(path="/a/todo/"), "ws://wraft1.localhost:8000/a/v1"),
+        ("./v1", HERE._replace(path="/a/todo/index.html"), "ws://wraft1.localhost:8000/a/v1"),
+        ("/v1", HERE._replace(path="/a/todo/"), "ws://wraft1.localhost:8000/v1"),
         ("/v1", PageAddress("https:", "a.example.org", "", "/todo/"), "wss://a.example.org/v1"),
     ],
 )

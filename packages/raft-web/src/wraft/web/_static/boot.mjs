@@ -1,6 +1,7 @@
 // Starts Python and the shell (wraft.web._shell.hosts.app_host), or says why it cannot.
 import { closeOnBack, closeOnEscapeOrTap } from "./dismiss.mjs";
 import { install, keepSite, reload, requestUpdate } from "./keep_site.mjs";
+import { checkLogin, fetchSettings } from "./login.mjs";
 import { download, isGzip, resolve, startPython } from "./python.mjs";
 import { unmetRequirement } from "./requirements.mjs";
 import { mountModule } from "./room.mjs";
@@ -74,7 +75,7 @@ function downloadAll(sizes, fail) {
 }
 
 async function loadSite() {
-  const response = await fetch(new URL("site.json", site), { cache: "no-cache" });
+  const response = await fetchSettings();
   if (!response.ok) {
     throw new CannotRun(
       `The web server has no site.json (status ${response.status}).`,
@@ -190,7 +191,7 @@ try {
   python.registerJsModule("wraft_view", { mount, mountModule: mountModule.bind(null, view) });
   const shell = python.pyimport("wraft.web._shell.hosts.app_host");
   performance.mark("raft-imports");
-  const screens = { showScreen, showError, requestUpdate };
+  const screens = { showScreen, showError, requestUpdate, checkLogin };
   shell.start(JSON.stringify({ ...config, ...settings }), ticker, screens);
   // Deferred, because both read all files again, from the browser's cache.
   setTimeout(() => keepSite().then(storeSnapshot), 3000);

@@ -1,5 +1,6 @@
 // The connectivity checks that check.mjs runs. Each returns a message, or throws either `Failed`
 // or, if this site has no such server, `{ missing }` with a message.
+import { fetchSettings, needsLogin } from "./login.mjs";
 import { unmetRequirement } from "./requirements.mjs";
 
 const TIMEOUT = 10_000; // milliseconds
@@ -27,7 +28,8 @@ function within(promise, otherwise) {
 function serverUrls(addresses) {
   const scheme = location.protocol === "https:" ? "wss" : "ws";
   const urls = [addresses].flat().map((one) => {
-    if (one.startsWith("/")) return `${scheme}://${location.host}${one}`;
+    const path = one.replace(/^\.\//, () => new URL("..", location.href).pathname);
+    if (path.startsWith("/")) return `${scheme}://${location.host}${path}`;
     return one.replaceAll("{hostname}", location.hostname);
   });
   return [...new Set(urls)];
@@ -110,11 +112,19 @@ async function reachSite(way) {
     owner: "Start the web server. It must serve the whole folder that `wraft web build` made.",
     stops: true,
   });
+  const settings = await within(fetchSettings(), offline).catch(() => Promise.reject(offline));
+  if (needsLogin(settings)) {
+    throw new Failed("This site asks you to log in again.", {
+      visitor: "Press “Check again” to log in.",
+      owner: "The web server redirects or refuses the request for site.json.",
+      stops: true,
+    });
+  }
   try {
     // The service worker answers other requests without a network.
     const { ok } = await within(fetch(url, { method: "HEAD", cache: "no-store" }), offline);
     if (!ok) throw offline;
-    const site = await (await fetch(url, { cache: "no-cache" })).json();
+    const site = await settings.json();
     way.urls = serverUrls(site.introducer);
     way.keepers = serverUrls(site.keepers ?? []);
     way.token = await getToken(site.token_url);

@@ -7,6 +7,26 @@
     history.replaceState(history.state, "", `${location.origin}${pathname}/${search}${hash}`);
   }
 
+  // After a login (login.mjs), restore the link before any other script reads the address.
+  const isAfterLogin = new URLSearchParams(search).has("login");
+  if (isAfterLogin || !hash) {
+    const key = `raft-web-login${new URL(".", location.href).pathname}`;
+    let saved;
+    try {
+      saved = sessionStorage.getItem(key);
+      sessionStorage.removeItem(key);
+    } catch {
+      // The browser blocks storage, which requirements.mjs reports.
+    }
+    if (isAfterLogin || saved) {
+      history.replaceState(
+        history.state,
+        "",
+        location.origin + location.pathname + (saved ?? hash),
+      );
+    }
+  }
+
   // If a module cannot be loaded or parsed, none runs, so none can report it.
   const root = document.documentElement;
   const field = (name) => document.querySelector(`[data-field="${name}"]`);

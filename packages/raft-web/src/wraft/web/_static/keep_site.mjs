@@ -1,4 +1,6 @@
 // Caches the site for offline use (sw.js), and updates the page to newer versions.
+import { checkLogin } from "./login.mjs";
+
 const root = document.documentElement;
 const { version } = root.dataset;
 const { serviceWorker } = navigator;
@@ -99,6 +101,7 @@ export function requestUpdate(lacksRelease = false) {
       .catch(() => "failed")
       .then((result) => {
         outcome = result;
+        if (result === "failed") checkLogin();
         nextAttempt = performance.now() + RETRY;
       });
   }

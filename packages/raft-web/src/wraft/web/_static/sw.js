@@ -17,6 +17,8 @@ const IMAGE = /\.(gif|jpe?g|png|svg|webp)$/;
 const IS_LOCAL = /^((.+\.wraft\.)?localhost|127\.0\.0\.1|\[::1\])$/.test(location.hostname);
 const TYPES = { css: "text/css", js: "text/javascript", mjs: "text/javascript" };
 
+const isHtml = (response) => response.headers.get("Content-Type")?.startsWith("text/html");
+
 // Hosts inject scripts into pages and minify them, so a digest would not match. Instead, a page's
 // last element shows that it is complete and has this version.
 async function fetchPage(path) {
@@ -36,7 +38,7 @@ async function fetchFile(path) {
     // A failed integrity check looks like a network error, so find out which it was.
     response = await fetch(scope + path, { cache: "reload" });
     // Some hosts answer with the front page instead of 404.
-    if (!response.ok || response.headers.get("Content-Type")?.startsWith("text/html")) {
+    if (!response.ok || isHtml(response)) {
       throw new Error(`${scope}${path} is missing`);
     }
     const hash = await crypto.subtle.digest("SHA-256", await response.clone().arrayBuffer());
@@ -56,20 +58,29 @@ async function fetchFile(path) {
 
 // The settings have no digest, so parsing them shows that they are complete.
 async function fetchSettings(signal) {
-  const response = await fetch(`${scope}site.json`, { cache: "no-cache", signal });
-  if (!response.ok) throw new Error(`${scope}site.json is missing`);
+  const url = `${scope}site.json`;
+  const response = await fetch(url, { cache: "no-cache", redirect: "manual", signal });
+  const needsLogin =
+    response.type === "opaqueredirect" ||
+    [401, 403].includes(response.status) ||
+    (response.ok && isHtml(response));
+  if (!response.ok || needsLogin) {
+    throw Object.assign(new Error(`${url} is missing or redirected`), { needsLogin });
+  }
   return new Response(JSON.stringify(await response.json()));
 }
 
-// Each step is idempotent: if the site is not complete yet, the browser tries again later.
-async function install() {
+// Adds what the cache lacks. If that fails, the next attempt continues where this one stopped.
+async function fillCache() {
   const cache = await caches.open(name);
-  await Promise.all(PAGES.map(async (path) => cache.put(scope + path, await fetchPage(path))));
-  await cache.put(`${scope}site.json`, await fetchSettings());
-  for (const path of FILES) {
+  const cached = new Set((await cache.keys()).map(({ url }) => url));
+  const isMissing = (path) => !cached.has(new URL(scope + path).href);
+  const pages = PAGES.filter(isMissing);
+  await Promise.all(pages.map(async (path) => cache.put(scope + path, await fetchPage(path))));
+  if (isMissing("site.json")) await cache.put(`${scope}site.json`, await fetchSettings());
+  for (const path of FILES.filter(isMissing)) {
     await cache.put(scope + path, (await caches.match(scope + path)) ?? (await fetchFile(path)));
   }
-  await skipWaiting();
 }
 
 // A partial site is useless, and must not take up space that the user's data needs.
@@ -99,10 +110,16 @@ async function removeUnused() {
 // The owner of the site may change its settings without a new version.
 async function settings(request) {
   const cache = await caches.open(name);
-  const response = await fetchSettings(AbortSignal.timeout(3000)).catch(() => {});
-  if (!response) return (await cache.match(request)) ?? fetch(request);
-  await cache.put(request, response.clone()).catch(() => {}); // the storage may be full
-  return response;
+  try {
+    const response = await fetchSettings(AbortSignal.timeout(3000));
+    await cache.put(request, response.clone()).catch(() => {}); // the storage may be full
+    return response;
+  } catch ({ needsLogin }) {
+    const found = await cache.match(request);
+    if (!needsLogin) return found ?? fetch(request);
+    const headers = { "Wraft-Login": "required" }; // for login.mjs
+    return new Response(found?.body, { headers, status: found ? 200 : 401 });
+  }
 }
 
 async function page(request, path) {
@@ -118,26 +135,35 @@ async function page(request, path) {
 async function versioned(request, path) {
   const found = await caches.match(request);
   if (found) return found;
-  const response = await (path in DIGESTS ? fetchFile(path) : fetch(request));
+  if (!(path in DIGESTS)) return fetch(request); // It cannot be checked, and may be a login page.
+  const response = await fetchFile(path);
   const copy = response.clone();
-  const isForeign = IS_LOCAL && !(path in DIGESTS); // Its name need not contain a version.
-  if (response.ok && !isForeign) caches.open(name).then((cache) => cache.put(request, copy));
+  caches.open(name).then((cache) => cache.put(request, copy));
   return response;
 }
 
-addEventListener("install", (event) => event.waitUntil(install().catch(giveUp)));
+// Whether a URL starts a login (login.mjs), or ends one as the callback of OAuth.
+function isLogin(url) {
+  const { searchParams } = new URL(url);
+  return searchParams.has("login") || (searchParams.has("code") && searchParams.has("state"));
+}
+
+addEventListener("install", (event) =>
+  event.waitUntil(fillCache().then(() => skipWaiting(), giveUp)),
+);
 // The page of a first visit needs the cache too, because its view may import more modules later.
 addEventListener("activate", (event) => event.waitUntil(clients.claim().finally(tellWindows)));
 addEventListener("message", ({ ports }) => ports[0]?.postMessage(VERSION));
 addEventListener("fetch", (event) => {
   const { request } = event;
   const path = request.url.slice(scope.length).replace(/[?#].*/, "");
-  if (request.method !== "GET" || !request.url.startsWith(scope)) return;
+  if (request.method !== "GET" || !request.url.startsWith(scope) || isLogin(request.url)) return;
   // Some hosts redirect "todo/" to "todo" or "todo/index.html", which people then bookmark.
   const folder = PAGES.find((one) => [one, one.slice(0, -1), `${one}index.html`].includes(path));
   if (folder !== undefined) {
     event.respondWith(page(request, folder));
     event.waitUntil(removeUnused());
+    event.waitUntil(fillCache().catch(giveUp)); // Any app on this origin can delete the cache.
   } else if (VERSIONED.test(path)) {
     event.respondWith(versioned(request, path));
   } else if (path === "site.json") {

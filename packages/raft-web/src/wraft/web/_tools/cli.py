@@ -97,10 +97,11 @@ def release(name: str, sites: Sequence[Path], discard: Sequence[str], mode: Mode
 @option(
     "--introducer URL",
     "an introducer's WebSocket URL, in which {hostname} stands for the page's host name; "
-    "a path on the page's host; or an MQTT broker, such as mqtts://broker.example/mqtt. "
+    "a path on the page's host, or in the site's folder if it starts with ./; "
+    "or an MQTT broker, such as mqtts://broker.example/mqtt. "
     "If repeated, pages use all of them and need only one to work",
     multiple=True,
-    default=["/v1"],
+    default=["./v1"],
 )
 @option("--token-url URL", "where pages obtain a token, if the introducer needs one", default="")
 @option(

@@ -12,9 +12,9 @@ import msgspec
 from wraft.transport.common import Durability, Kind, new_key
 from wraft.transport.webrtc.unstable import ADDRESS_DESCRIPTION, is_introducer_address
 
-_PATH: Final = re.compile(r"/\S*")
+_PATH: Final = re.compile(r"\.?/\S*")
 _URL: Final = re.compile(r"(/|https?://[^\s/])\S*")
-_WEBSOCKET: Final = re.compile(r"(/|wss?://[^\s/])\S*")
+_WEBSOCKET: Final = re.compile(r"(\.?/|wss?://[^\s/])\S*")
 _HOST: Final = re.compile(r"(\[[0-9a-fA-F:.]+\]|[^\s/:@\[\]]+)(:[0-9]+)?")
 
 
@@ -31,7 +31,7 @@ class Settings(msgspec.Struct, frozen=True):
     state: str = ""  # its name for `wraft run --state`; "" if no process can run it
     durability: Durability = Durability.DISK  # the preselected mode of a new cluster
     kind: Kind = Kind.KEPT  # the default for a new cluster, if the site has keepers
-    introducer: str | tuple[str, ...] = "/v1"  # or several; see `urls.introducer_urls`
+    introducer: str | tuple[str, ...] = "./v1"  # or several; see `urls.introducer_urls`
     hosts: tuple[str, ...] = ()
     target_size: int = 3
     token_url: str = ""  # where the page gets tokens for the introducers; "" if they need none

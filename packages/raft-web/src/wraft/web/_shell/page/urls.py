@@ -173,13 +173,15 @@ def introducer_urls(setting: str | Sequence[str], address: PageAddress) -> tuple
     """The URLs of the site's introducers.
 
     :param setting: one or more URLs in which `{hostname}` stands for the host name of this page, or
-        paths ("/v1") on the host of this page
+        paths on the host of this page ("/v1") or in the folder of its site ("./v1")
     """
     templates = (setting,) if isinstance(setting, str) else setting
     return tuple(dict.fromkeys(_introducer_url(template, address) for template in templates))
 
 
 def _introducer_url(template: str, address: PageAddress) -> str:
+    if template.startswith("./"):
+        template = urljoin(address.path, "..") + template.removeprefix("./")
     if template.startswith("/"):
         scheme = "wss" if address.protocol == "https:" else "ws"
         return f"{scheme}://{address.host}{template}"

@@ -225,6 +225,8 @@ class Presenter:
         facts = self._facts()
         if self.keeping is not None and facts.has_pending and not document.is_hidden():
             self.keeping.placement.poll(status)
+        if facts.introducer == "lost":
+            document.check_login()
         if facts.old_link_lacks_release or status.state.newer_commands:
             document.request_update(lacks_release=True)
         elif facts.is_outdated:

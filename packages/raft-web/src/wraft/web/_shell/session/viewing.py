@@ -91,6 +91,8 @@ class Viewing:
         """Poll for changes that raise no event. Call this periodically."""
         if error := self._viewer.error:
             self._document.request_update(lacks_release=isinstance(error, MissingRelease))
+        if self._status.error:
+            self._document.check_login()
         self._choose_screen()
         self._document.redraw()
         with suppress(Exception):  # The app's code may raise, and the browser may refuse.

@@ -67,7 +67,7 @@ class ConnectionFailures:
         if introducer == "lost" and offline:
             return OFFLINE
         if introducer == "lost":
-            return "The meeting server cannot be reached. Check your internet connection."
+            return "The meeting server cannot be reached. This page tries again."
         return UNREACHABLE if self._unreachable else ""
 
 

@@ -232,6 +232,14 @@ class Document:
             self.update = outcome if lacks_release else "checking"
             self.redraw()
 
+    def check_login(self) -> None:
+        """Offer the host's login if its session has expired.
+
+        Call it at each poll while a server is unreachable: browsers do not say why a socket fails.
+        """
+        if self._screens is not None and not self.is_offline():
+            self._screens.checkLogin()
+
     def js_object(self, **fields: str) -> Any:
         """Make a JavaScript object."""
         return self.window.JSON.parse(json.dumps(fields))

@@ -119,7 +119,7 @@ Update = Literal["checking", "stale", "failed", "manual"]
 _OUTDATED: Final[dict[Update, str]] = {
     "checking": ". Updating…",
     "stale": (", which this site does not have. Nothing is lost. Please tell its owner."),
-    "failed": ", which could not be downloaded. Nothing is lost. Check your connection.",
+    "failed": ", which could not be downloaded. Nothing is lost. This page tries again.",
     "manual": ". Reload the page. Nothing is lost.",
 }
 

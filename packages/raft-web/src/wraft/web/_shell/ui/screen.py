@@ -170,7 +170,7 @@ _NEWER_LINK: Final = "You have already opened a newer link: see “Your {noun}s�
 _UPDATE_ADVICE: Final[dict[Update, str]] = {
     "checking": "Updating…",
     "stale": "They stay on this device. Please tell the site's owner.",
-    "failed": "Check your connection.",
+    "failed": "The update could not be downloaded. This page tries again.",
     "manual": "Reload it.",
 }
 

@@ -24,6 +24,7 @@ PARTS = (
     "icon.svg",
     "keep_site.mjs",
     "last_view.js",
+    "login.mjs",
     "member.css",
     "only_app.js",
     "python.mjs",

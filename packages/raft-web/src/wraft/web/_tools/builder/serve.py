@@ -116,7 +116,7 @@ class Site:
         names = [*headers.get_all("Host"), *headers.get_all("X-Forwarded-Host")]
         is_served = not self.is_keeper_local or all(map(_LOCALHOST.fullmatch, names))
         if self.has_keeper and is_served and not settings.get("keepers"):
-            settings["keepers"] = [KEEPER_PATH]
+            settings["keepers"] = [f".{KEEPER_PATH}"]  # A proxy may serve the site at a sub-path.
         return json.dumps(settings).encode()
 
 

@@ -74,7 +74,7 @@ class Options(msgspec.Struct, frozen=True, kw_only=True):
     apps: tuple[str, ...]
     out: Path
     wheels: tuple[Path, ...] = ()
-    introducer: str | tuple[str, ...] = "/v1"
+    introducer: str | tuple[str, ...] = "./v1"
     hosts: tuple[str, ...] = ()
     token_url: str = ""
     keepers: tuple[str, ...] = ()
@@ -293,7 +293,7 @@ def _write_pages(
 
     :param views: by the names of the apps
     """
-    names = ("dismiss", "keep_site", "python", "requirements", "room", "view", "preact")
+    names = ("dismiss", "keep_site", "login", "python", "requirements", "room", "view", "preact")
     modules = [f"{static}{name}.mjs" for name in names]
     pages: dict[str, str] = {}
     imports = {"mqtt": f"../{mqtt}"}
