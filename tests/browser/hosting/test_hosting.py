@@ -123,7 +123,7 @@ def test_an_open_page_offers_the_login_and_stays_usable_without_it(
     expect_list(window, link)
     expect(window.by_id("login")).to_be_visible()
     window.type("tea")
-    window.expect_titles("milk", "tea")
+    expect(window.pending).to_have_count(1)
 
     check = browser_with_workers.new_page()
     check.goto(f"{proxy.origin()}/check/")
