@@ -195,7 +195,7 @@ def measure(size: int, seconds: float) -> tuple[Cost, Cost]:
     others = configuration.learners or configuration.all_voters - {leader.node_id}
     if len(configuration.members) != size:
         raise RuntimeError(f"only {len(configuration.members)} of {size} members have joined")
-    return _cost([leader], seconds), _cost([network.members[one] for one in others], seconds)
+    return _cost([leader], seconds), _cost([network.members[other] for other in others], seconds)
 
 
 def _cost(members: list[Member], seconds: float) -> Cost:

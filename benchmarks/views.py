@@ -95,7 +95,7 @@ def measure(site: Path, items: int, rounds: int) -> None:
             devtools.detach()
     print(f"{f'{items} items, ms':16} Python  React  ratio")
     for title, suffix in ("as created", ""), ("tuned", "-tuned"):
-        python, react = (median(times[f"in-{one}{suffix}"]) for one in ("python", "react"))
+        python, react = (median(times[f"in-{view}{suffix}"]) for view in ("python", "react"))
         print(f"{title:16} {python:6.0f} {react:6.0f} {react / python:6.2f}")
 
 

@@ -160,7 +160,7 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
     reporter = session.config.pluginmanager.get_plugin("terminalreporter")
     if reporter is not None and os.environ.get("CI"):
         for report in reporter.getreports("skipped"):
-            if not any(one in report.nodeid + report.longreprtext for one in EXPECTED_SKIPS):
+            if not any(skip in report.nodeid + report.longreprtext for skip in EXPECTED_SKIPS):
                 reporter.write_line(f"\nUNEXPECTED SKIP {report.nodeid}", red=True)
                 session.exitstatus = pytest.ExitCode.TESTS_FAILED
 

@@ -27,7 +27,7 @@ class ReleaseError(Exception):
 def version_files(root: Path) -> list[Path]:
     """Return the files that have the version of the packages and apps."""
     patterns = ("pyproject.toml", "src/*/__init__.py", "src/wraft/*/__init__.py")
-    paths = (path for one in patterns for path in root.glob(f"*/*/{one}"))
+    paths = (path for pattern in patterns for path in root.glob(f"*/*/{pattern}"))
     return sorted(path for path in paths if not path.is_relative_to(root / "node_modules"))
 
 

@@ -128,4 +128,4 @@ def ratio(ones: Sequence[float], others: Sequence[float]) -> float | None:
     """
     if not ones or not others:
         return None
-    return median(one / other for one, other in zip(ones, others, strict=True))
+    return median(own / other for own, other in zip(ones, others, strict=True))

@@ -42,12 +42,12 @@ class Limit:
             await page.goto(address)
             await page.wait_for_function("globalThis.limit !== undefined")
         # Each page numbers the other two from 0.
-        for one, other, its, theirs in ((0, 1, 0, 0), (0, 2, 1, 0), (1, 2, 1, 1)):
-            offer = await pages[one].evaluate("at => limit.offer(at)", its)
+        for offerer, other, its, theirs in ((0, 1, 0, 0), (0, 2, 1, 0), (1, 2, 1, 1)):
+            offer = await pages[offerer].evaluate("at => limit.offer(at)", its)
             answer = await pages[other].evaluate(
                 "([at, sdp]) => limit.answer(at, sdp)", [theirs, offer]
             )
-            await pages[one].evaluate("([at, sdp]) => limit.accept(at, sdp)", [its, answer])
+            await pages[offerer].evaluate("([at, sdp]) => limit.accept(at, sdp)", [its, answer])
         return cls(pages)
 
     async def run(self, load: Load, sizes: MessageSizes, seconds: float) -> Run:

@@ -36,7 +36,7 @@ class ProcessorMeter:
 
     async def _total(self) -> ProcessorTime:
         replies = [await each.send("SystemInfo.getProcessInfo") for each in self._sessions]
-        return sum_processes(one for reply in replies for one in reply["processInfo"])
+        return sum_processes(process for reply in replies for process in reply["processInfo"])
 
 
 def sum_processes(processes: Iterable[Any]) -> ProcessorTime:

@@ -66,7 +66,7 @@ class Comparison:
 
 def _plain(load: Load) -> Load:
     """Return the corresponding load of plain writes at the leader."""
-    return next(one for one in LOADS if one == Load(one.name, load.outstanding, setup=load.setup))
+    return next(known for known in LOADS if known == Load(known.name, load.outstanding, setup=load.setup))
 
 
 def _reference(load: Load) -> tuple[str, str]:

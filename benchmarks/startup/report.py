@@ -49,8 +49,8 @@ def table(report: Report) -> str:
         f"medians of {len(report.figures[0].visits)} rounds, in turn",
     ]
     for temperature in ("cold", "warm"):
-        figures = [one for one in report.figures if one.temperature == temperature]
-        reference = next(one for one in figures if one.what == REFERENCE)
+        figures = [figure for figure in report.figures if figure.temperature == temperature]
+        reference = next(figure for figure in figures if figure.what == REFERENCE)
         lines += ["", f"{temperature:24}{HEADS}"]
         lines += [_line(figure, reference) for figure in figures]
     lines += ["", "marks of the page, in seconds"]

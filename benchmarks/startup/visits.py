@@ -179,7 +179,7 @@ def browser_of(context: BrowserContext) -> Browser:
 def main_thread_time(devtools: CDPSession) -> float:
     """Return the processor seconds of a page's main thread. Send `Performance.enable` before."""
     metrics = devtools.send("Performance.getMetrics")["metrics"]
-    return next(float(one["value"]) for one in metrics if one["name"] == "ThreadTime")
+    return next(float(metric["value"]) for metric in metrics if metric["name"] == "ThreadTime")
 
 
 def _processor(context: BrowserContext) -> float:
@@ -187,4 +187,4 @@ def _processor(context: BrowserContext) -> float:
     session = browser_of(context).new_browser_cdp_session()
     processes = session.send("SystemInfo.getProcessInfo")["processInfo"]
     session.detach()
-    return sum(float(one["cpuTime"]) for one in processes if one["type"] == "renderer")
+    return sum(float(process["cpuTime"]) for process in processes if process["type"] == "renderer")

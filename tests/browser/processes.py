@@ -47,7 +47,7 @@ def _busiest(page: Page) -> int | None:
     before = _processor_seconds()
     page.evaluate(WORK)
     after = _processor_seconds()
-    work = {one: after[one] - before.get(one, 0) for one in after}
+    work = {pid: after[pid] - before.get(pid, 0) for pid in after}
     first, second, *_ = sorted(work, key=work.__getitem__, reverse=True)
     return first if work[first] >= 0.1 and work[first] > 2 * work[second] else None
 

@@ -42,7 +42,7 @@ def python_config(folder: Path) -> dict[str, Any]:
     pages = (page.read_text(encoding="utf-8") for page in sorted(folder.glob("*/index.html")))
     texts = (page.partition('id="raft-config">')[2].partition("</script>")[0] for page in pages)
     configs = [json.loads(text)["python"] for text in texts if text]
-    return {**configs[0], "own": [one for config in configs for one in config["own"]]}
+    return {**configs[0], "own": [archive for config in configs for archive in config["own"]]}
 
 
 def start_python(folder: Path) -> str:

@@ -84,4 +84,4 @@ def test_what_the_introducer_says() -> None:
         assert json.loads(frames.encode(frame)) == json.loads(text)
         fields = heard["fields"]  # later versions have added others
         assert values(signalling.decode(text))[: len(fields)] == fields
-        assert not any(isinstance(one, SignalIgnored) for one in member.on_received(0, text))
+        assert not any(isinstance(event, SignalIgnored) for event in member.on_received(0, text))

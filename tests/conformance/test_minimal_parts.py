@@ -20,7 +20,7 @@ def only(whole: object, *names: str) -> Any:
 
 @pytest.mark.parametrize(
     "wrap",
-    [lambda one: one, CombinedTransport, lambda one: PartitionedTransport(one, Partitions())],
+    [lambda transport: transport, CombinedTransport, lambda transport: PartitionedTransport(transport, Partitions())],
     ids=["alone", "combined", "partitioned"],
 )
 async def test_members_replicate_with_minimal_parts(wrap: Callable[[Any], Any]) -> None:

@@ -103,18 +103,18 @@ async def balancer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIter
 async def test_rooms_meet_again_while_introducers_come_and_go(balancer: Balancer) -> None:
     introducers = [IntroducerProcess() for _ in range(4)]
     async with AsyncExitStack() as stack:
-        for one in introducers:
-            one.start()
-            stack.callback(one.kill)
-        ports = [one.port for one in introducers]
+        for introducer in introducers:
+            introducer.start()
+            stack.callback(introducer.kill)
+        ports = [introducer.port for introducer in introducers]
         balancer.start(ports[:3])
         rooms = Rooms(balancer.url)
         stack.push_async_callback(rooms.stop)
         await rooms.start()
         for _ in range(3):
             await rooms.let_newcomers_join()
-        for one in introducers[:3]:
-            await rooms.reach(one)
+        for introducer in introducers[:3]:
+            await rooms.reach(introducer)
         assert rooms.losses == 0
 
         introducers[0].kill()

@@ -24,7 +24,7 @@ _PIP = ("-m", "pip", "--disable-pip-version-check")
 def metadata(wheel: Path) -> Metadata:
     """Return the metadata of a wheel; an error if a field is wrong."""
     with ZipFile(wheel) as archive:
-        (name,) = (one for one in archive.namelist() if one.endswith(".dist-info/METADATA"))
+        (name,) = (name for name in archive.namelist() if name.endswith(".dist-info/METADATA"))
         return Metadata.from_email(archive.read(name))
 
 

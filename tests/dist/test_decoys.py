@@ -50,7 +50,7 @@ def would_install(line: str, folder: Path, index: Index, installer: Installer) -
     command += [*arguments, *options, f"--find-links={installer.downloads}"]
     run("env", *settings, *command, cwd=folder)
     chosen = json.loads(report.read_text())["install"]
-    places = {one["metadata"]["name"]: one["download_info"]["url"] for one in chosen}
+    places = {item["metadata"]["name"]: item["download_info"]["url"] for item in chosen}
     return {name: url for name, url in places.items() if name in NAMES}
 
 

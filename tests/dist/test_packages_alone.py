@@ -72,14 +72,14 @@ def declared(name: str, *, extras: bool = False) -> list[Requirement]:
         with (PROJECTS[name] / "pyproject.toml").open("rb") as file:
             table = tomllib.load(file)["project"]
         optional = [
-            one for extra in table.get("optional-dependencies", {}).values() for one in extra
+            requirement for extra in table.get("optional-dependencies", {}).values() for requirement in extra
         ]
         required = table.get("dependencies", [])
         if PROJECTS[name].parent.name == "apps":  # `wraft web` adds these to each page.
             required += ["wraft-core", "wraft-transport-common", "wraft-web"]
         return [Requirement(line) for line in (optional if extras else required)]
     requirements = map(Requirement, distribution(name).requires or ())
-    return [one for one in requirements if one.marker is None or one.marker.evaluate({"extra": ""})]
+    return [requirement for requirement in requirements if requirement.marker is None or requirement.marker.evaluate({"extra": ""})]
 
 
 def needed_by(name: str) -> set[str]:
@@ -87,7 +87,7 @@ def needed_by(name: str) -> set[str]:
     found: set[str] = set()
     pending = [name]
     while pending:
-        needed = {canonicalize_name(one.name) for one in declared(pending.pop())}
+        needed = {canonicalize_name(requirement.name) for requirement in declared(pending.pop())}
         pending += needed - found
         found |= needed
     return found
@@ -127,7 +127,7 @@ def test_a_package_can_be_imported_alone(
             ZipFile(wheels[needed]).extractall(dependencies)
         else:
             link(needed, dependencies)
-    optional = PYODIDE | {import_name(one.name) for one in declared(name, extras=True)}
+    optional = PYODIDE | {import_name(requirement.name) for requirement in declared(name, extras=True)}
     printed = run(
         *("-S", "-W", "error", "-c", IMPORT_ALL, import_name(name), *sorted(optional)),
         cwd=tmp_path,
@@ -141,10 +141,10 @@ def test_a_package_declares_what_it_imports() -> None:
     owners = {top: set(map(canonicalize_name, of)) for top, of in packages_distributions().items()}
     undeclared = set()
     for name, folder in PROJECTS.items():
-        needs = [one.name for one in (*declared(name), *declared(name, extras=True))]
+        needs = [requirement.name for requirement in (*declared(name), *declared(name, extras=True))]
         known = (*sys.stdlib_module_names, *PYODIDE, *map(import_name, [name, *needs]))
         known += ("typing_extensions",)  # Type checkers bring it. The test above needs none.
-        prefixes = tuple(f"{one}." for one in known)
+        prefixes = tuple(f"{package}." for package in known)
         for file in folder.glob("src/**/*.py"):
             for node in ast.walk(ast.parse(file.read_text())):
                 if isinstance(node, ast.Import | ast.ImportFrom):

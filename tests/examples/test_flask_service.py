@@ -80,7 +80,7 @@ def test_workers_share_a_setting_and_one_of_them_asks_the_supplier(tmp_path: Pat
         os.kill(int(holder.owner.rpartition(":")[2]), signal.SIGKILL)
         server.first_worker_died.set()
 
-        assert sorted(str(one.result()) for one in prices) == ["4.75", "4.75", "None"]
+        assert sorted(str(future.result()) for future in prices) == ["4.75", "4.75", "None"]
         assert server.requests == 2
         web.call("/margin/0.5", "PUT")
         assert {price(web) for _ in range(10)} == {5.0}

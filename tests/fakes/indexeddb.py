@@ -119,7 +119,7 @@ class FakeDatabase:
     def _disconnect(self) -> None:
         stored = self.stored
         if not stored.transactions:
-            stored.connections = [one for one in stored.connections if one.is_open]
+            stored.connections = [connection for connection in stored.connections if connection.is_open]
             stored.waiting = [run for run in stored.waiting if not run()]
 
 
@@ -146,7 +146,7 @@ class FakeIndexedDb:
     @property
     def used(self) -> int:
         """Bytes that all databases take."""
-        return sum(_size(one.data) for one in self.stored.values())
+        return sum(_size(database.data) for database in self.stored.values())
 
     def open(self, name: str, version: int) -> FakeRequest:
         request = FakeRequest()

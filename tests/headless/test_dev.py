@@ -205,7 +205,7 @@ def test_wraft_release_does_not_run_an_unguarded_script(tmp_path: Path, start: s
     file.write_text(TICKETS + SCRIPT.format(start=start))
     done = wraft(tmp_path, "release", "tickets:Tickets")
     assert re.search(r'under `if __name__ == "__main__":` \(.*tickets.py:\d+\)', done.stderr)
-    assert {one.name for one in tmp_path.iterdir()} <= {"tickets.py", "__pycache__"}
+    assert {path.name for path in tmp_path.iterdir()} <= {"tickets.py", "__pycache__"}
 
     guarded = 'if __name__ == "__main__":\n    asyncio.run('
     file.write_text(file.read_text().replace("asyncio.run(", guarded))

@@ -28,9 +28,9 @@ def examine(url: str) -> tuple[list[str], dict[str, str]]:
     """Return the steps that work, and what is said about those that fail."""
     result = wraft("doctor", "--json", "--introducer", url)
     findings = json.loads(result.out)["findings"]
-    failed = {one["subject"]: one["text"] for one in findings if one["advice"]}
+    failed = {finding["subject"]: finding["text"] for finding in findings if finding["advice"]}
     assert result.code == bool(failed)
-    return [one["subject"] for one in findings if not one["advice"]], failed
+    return [finding["subject"] for finding in findings if not finding["advice"]], failed
 
 
 @pytest.fixture

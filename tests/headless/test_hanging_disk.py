@@ -73,7 +73,7 @@ def test_writes_continue_whichever_follower_has_a_hanging_disk(new_cluster: Clus
     for member in members:
         member.run("wait")
     leader = new_cluster.leader()
-    term, followers = leader.status["term"], [one for one in members if one is not leader]
+    term, followers = leader.status["term"], [member for member in members if member is not leader]
 
     for broken, other in followers, reversed(followers):
         (broken.directory / "hangs").touch()

@@ -144,7 +144,7 @@ def test_one_of_three_keepers_loses_its_disk_and_is_replaced(processes: Processe
         wait_until(lambda: ann.call("status").code == ExitCode.DEGRADED)
         shutil.rmtree(first.folder)
         first.start()
-        wait_until(lambda: all(one.report["keepers"][0]["connected"] for one in (ann, bob)))
+        wait_until(lambda: all(member.report["keepers"][0]["connected"] for member in (ann, bob)))
         assert "It has no vote" in bob.call("doctor").out
         bob.run("members keep")
         second.kill()

@@ -30,7 +30,7 @@ def test_the_status_shows_all_members(cluster: Cluster) -> None:
     wait_until(lambda: member.status["fault_tolerance"] == 1)
     report = member.report
     assert sorted(report["status"]["voters"]) == ids
-    assert [one["state"] for one in report["introducers"]] == (
+    assert [introducer["state"] for introducer in report["introducers"]] == (
         ["joined"] if cluster.introducer else []
     )
     assert {*ids} <= {member.node_id, *report["connections"]}

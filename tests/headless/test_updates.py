@@ -129,6 +129,6 @@ def test_no_write_fails_while_all_servers_are_updated(
             restart(a, old)
             restart(b, old)
         number = 2 if ending == "completed" else 1
-        wait_until(lambda: all(one.status["state"]["release"] == number for one in members))
+        wait_until(lambda: all(member.status["state"]["release"] == number for member in members))
     for member in members:
         assert json.loads(member.run("state")) == {"sold": sales_of(old) + sales_of(new)}

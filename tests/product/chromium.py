@@ -42,7 +42,7 @@ _DOWNLOAD = """number => {
 
 
 def _element(tag: str, attributes: dict[str, Any], children: list[Any], number: int) -> Element:
-    inner = [one if isinstance(one, str) else _element(*one) for one in children]
+    inner = [child if isinstance(child, str) else _element(*child) for child in children]
     return Element(tag, attributes, inner, number)
 
 

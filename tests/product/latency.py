@@ -59,13 +59,13 @@ async def keep_writing(device: VirtualDevice, times: int) -> float:
 
 
 def elections() -> int:
-    return max(one.status().term for one in gc.get_objects() if type(one) is Node) >> RANDOM_BITS
+    return max(value.status().term for value in gc.get_objects() if type(value) is Node) >> RANDOM_BITS
 
 
 async def partners_see_a_change(world: VirtualWorld) -> None:
     devices = await open_list(world, "devices", LOOPBACK, LOOPBACK, LOOPBACK)
     for number, writer in enumerate(devices):
-        partners = await write(writer, *(one for one in devices if one is not writer))
+        partners = await write(writer, *(device for device in devices if device is not writer))
         await asyncio.sleep(1)
         own = await keep_writing(writer, 1)
         print(f"Device {number} writes: partners see it in {partners:.3f} s, saved in {own:.3f} s")
@@ -89,7 +89,7 @@ async def leadership_settles(
     devices = await open_list(world, "kept", *lines)
     devices[-1].pages[-1].document.hidden = hide
     before = elections()
-    slowest = max(await asyncio.gather(*(keep_writing(devices[one], 20) for one in writers)))
+    slowest = max(await asyncio.gather(*(keep_writing(devices[writer], 20) for writer in writers)))
     changes = elections() - before
     print(f"{lines}, {writers=}, {hide=}: {changes} new leaders, slowest write {slowest:.1f} s")
     assert changes == expected

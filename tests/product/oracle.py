@@ -249,7 +249,7 @@ class Oracle:
 
     def _check_intended(self, text: str) -> None:
         item, _, mark = text.partition(": ")
-        marked = (one.removesuffix(f": {mark}") for one in self._facts if one.endswith(f": {mark}"))
+        marked = (fact.removesuffix(f": {mark}") for fact in self._facts if fact.endswith(f": {mark}"))
         if self._original(item) not in map(self._original, marked):
             raise BrokenPromise("the intended item", f"nobody asked for {text}")
 
@@ -287,7 +287,7 @@ class Oracle:
         saved = (text for text, fact in self._facts.items() if fact.witnesses)
         items = self.still_wanted(saved) & {row.text for row in rows_of(page)}
         for pair in combinations(sorted(items), 2):
-            if not any(one.issuperset(pair) for one in self._lists):
+            if not any(items.issuperset(pair) for items in self._lists):
                 raise BrokenPromise("one history", f"no list has had both {' and '.join(pair)}")
 
     def check_remains(self, items: set[str]) -> None:

@@ -45,8 +45,8 @@ def pick(choices: Sequence[T], number: int) -> T:
 
 def dialog_of(page: Element) -> Element | None:
     """Return the dialog in front."""
-    shown = [one for one in page.all("<dialog") if one.text]
-    return next((one for one in shown if one.matches(".question")), shown[-1] if shown else None)
+    shown = [dialog for dialog in page.all("<dialog") if dialog.text]
+    return next((dialog for dialog in shown if dialog.matches(".question")), shown[-1] if shown else None)
 
 
 class Person:
@@ -220,7 +220,7 @@ class Person:
     async def do_delete(self, number: int) -> None:
         row, _ = await self._row(number, "<button")
         buttons = row.element.all("<button")
-        button = pick([one for one in buttons if one.matches(".destroy") or one.text == "✕"], 0)
+        button = pick([button for button in buttons if button.matches(".destroy") or button.text == "✕"], 0)
         self._oracle.on_removed(row.text)
         await self.click(button)
         if button.text == "✕":
@@ -261,8 +261,8 @@ class Person:
         page = await self.look()
         if not page.find("confirm"):
             page = await self.app()
-            banners = [one for one in page.all(".banner") if one.name != "owner-notice"]
-            buttons = [button for one in banners for button in one.all("<button")]
+            banners = [banner for banner in page.all(".banner") if banner.name != "owner-notice"]
+            buttons = [button for banner in banners for button in banner.all("<button")]
             others = page.all("try-again") + page.all(".retry")
             await self._answer(page, pick(buttons + others, number))
         await self.press("cancel" if number == 3 else "confirm")
@@ -440,7 +440,7 @@ class Person:
     async def _pick_somebody(self, number: int) -> str:
         """Tap a name that the page offers, and return it."""
         page = await self._open_name_dialog()
-        button = pick([one for one in page.all("known-person") if one.text != self.name], number)
+        button = pick([option for option in page.all("known-person") if option.text != self.name], number)
         await self.click(button)
         return button.text
 

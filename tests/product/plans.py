@@ -16,7 +16,7 @@ _CLAIMS = "rush rush add+trust open+leave"
 _NIGHT = "A.close+B.close+C.close"  # Nobody is left to compare states with.
 _RESTORE = f"{_NIGHT}+server.wipe+open+wait+answer+add+add+add"
 _TWO_RESTORES = "A.open+B.open+" + "+".join(
-    f"{_NIGHT}+server.wipe+{one}.open+wait+{one}.answer+{one}.add+{one}.add" for one in "AB"
+    f"{_NIGHT}+server.wipe+{name}.open+wait+{name}.answer+{name}.add+{name}.add" for name in "AB"
 )
 FEATURES = {
     "changes": "edit tick delete delete+undo edit+undo book book+close",
@@ -94,7 +94,7 @@ def generate(seed: int) -> Plan:
     features = rng.sample(sorted(FEATURES), rng.randint(1, 4))
     actions = " ".join([_ALWAYS, *(FEATURES[name] for name in features)]).split()
     if {"careless pages", "bad values"} & {*features}:  # Their sites have another history.
-        actions = [one for one in actions if not _OTHER_HISTORY.search(one)]
+        actions = [action for action in actions if not _OTHER_HISTORY.search(action)]
     steps = [step for step in ("A.add", "B.open", "C.open") if rng.random() < 0.7]
     app = rng.choice(APPS)
     sequences = rng.choices(actions, k=rng.randint(5, 14))

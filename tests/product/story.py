@@ -180,7 +180,7 @@ class Story:
     def _on_shipped(self, number: int) -> None:
         self._shipped.add(number)
         versions = versions_of(self._plan.app)
-        if any(versions[one].releases - versions[self._deployed].releases for one in self._shipped):
+        if any(versions[version].releases - versions[self._deployed].releases for version in self._shipped):
             self._false_reasons.discard(_SITE_LACKS_RELEASE)
         if self._deployed == BROKEN:
             self._false_reasons.discard(_MIGRATE_FAILS)
@@ -326,8 +326,8 @@ class Story:
     def is_calm(self) -> bool:
         """Whether the pages have had time to notice everything that has gone wrong."""
         return self._time > self._last_fault + _DETECTION_TIME and all(
-            one.is_present and one.connectivity == "online" and not one.is_full
-            for one in self.people.values()
+            person.is_present and person.connectivity == "online" and not person.is_full
+            for person in self.people.values()
         )
 
     async def add_viewer(self, address: str, key: str) -> None:
@@ -380,7 +380,7 @@ class Story:
             self.reached.add("claim: on a server after a disaster")
 
     async def check_survives_without(self, person: Person) -> None:
-        other = next(one for one in self.people.values() if one is not person)
+        other = next(other for other in self.people.values() if other is not person)
         await person.do_crash(0)
         text = await other.do_add(0)
         promise = "the page tells the truth"
@@ -509,7 +509,7 @@ class Story:
             if kind_of(self.keys[-1]) is Kind.DEVICES:
                 return None
             had_added = not to_add
-            pages = [await self._take_turn(one, to_add, is_patient=number < 2) for one in people]
+            pages = [await self._take_turn(person, to_add, is_patient=number < 2) for person in people]
             have_one_link = all(person.key == self.keys[-1] for person in people)
             agree = all(saved_facts(page) == saved_facts(pages[0]) for page in pages)
             if had_added and have_one_link and agree and all(map(_is_settled, pages)):
@@ -577,7 +577,7 @@ class Story:
 
     async def _switch_to(self, chosen: Person) -> None:
         """Switch the others to this person's version, one at a time, as the dialog says."""
-        others = [one for one in self.people.values() if one is not chosen]
+        others = [person for person in self.people.values() if person is not chosen]
         for person in others:
             await person.do_close(0)
         for person in others:

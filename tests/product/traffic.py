@@ -45,11 +45,11 @@ async def idle_traffic(world: VirtualWorld) -> None:
     with patch.object(Endpoint, "send", autospec=True, side_effect=Endpoint.send) as send:
         await asyncio.sleep(60)
     sizes = [
-        (one.process.machine, len(data) + _HEADERS)
+        (side.process.machine, len(data) + _HEADERS)
         for (end, data), _ in send.call_args_list
-        for one in (end, end.remote)
+        for side in (end, end.remote)
     ]
-    leader, *others = (sum(size for at, size in sizes if at is one) * 60 / 1e6 for one in devices)
+    leader, *others = (sum(size for at, size in sizes if at is device) * 60 / 1e6 for device in devices)
     print(f"Idle MB an hour, without ICE: {leader:.2f} at the leader, {max(others):.2f} elsewhere")
     assert leader < 4
     assert max(others) < 2

@@ -28,7 +28,7 @@ class Element:
 
     @cached_property
     def text(self) -> str:
-        parts = (one if isinstance(one, str) else one.text for one in self.children)
+        parts = (child if isinstance(child, str) else child.text for child in self.children)
         return " ".join(" ".join(parts).split())
 
     @property
@@ -43,9 +43,9 @@ class Element:
             element = stack.pop()
             found["<" + element.tag].append(element)
             found[element.name].append(element)
-            for one in element.attributes.get("class", "").split():
-                found["." + one].append(element)
-            stack += [one for one in element.children[::-1] if type(one) is Element]
+            for class_name in element.attributes.get("class", "").split():
+                found["." + class_name].append(element)
+            stack += [child for child in element.children[::-1] if type(child) is Element]
         return found
 
     def all(self, selector: str) -> list[Element]:
@@ -58,7 +58,7 @@ class Element:
         return self.find(selector) is self
 
     def text_of(self, selector: str) -> str:
-        return " ".join(one.text for one in self.all(selector))
+        return " ".join(element.text for element in self.all(selector))
 
 
 class Device(Protocol):

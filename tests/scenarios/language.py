@@ -457,10 +457,10 @@ def links(script: ScriptContext, arguments: Arguments) -> Lines:
     """``links``: the undelivered messages."""
     _require_no_arguments(arguments)
     return [
-        _describe_message(one, other, message)
-        for one in script.members
+        _describe_message(member, other, message)
+        for member in script.members
         for other in script.members
-        for message in script.cluster.undelivered(one, other)
+        for message in script.cluster.undelivered(member, other)
     ] or ("nothing",)
 
 

@@ -129,5 +129,5 @@ def test_a_lazy_module_lists_all_its_exports(name: str) -> None:
 @pytest.mark.parametrize("name", [name for name in MODULES if is_public_package(name)])
 def test_no_export_is_defined_in_an_unstable_module(name: str) -> None:
     module = import_module(name)
-    origins = {one: getattr(getattr(module, one), "__module__", "") for one in module.__all__}
-    assert {one: origin for one, origin in origins.items() if "unstable" in origin} == {}
+    origins = {name: getattr(getattr(module, name), "__module__", "") for name in module.__all__}
+    assert {name: origin for name, origin in origins.items() if "unstable" in origin} == {}

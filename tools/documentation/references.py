@@ -87,7 +87,7 @@ def describe_constant(
 ) -> None:
     """An imported constant loses its docstring, and autodoc would show that of its type."""
     if what == "data" and isinstance(value, UnionType):
-        lines[:] = ["One of " + ", ".join(f"`{one.__name__}`" for one in get_args(value)) + "."]
+        lines[:] = ["One of " + ", ".join(f"`{argument.__name__}`" for argument in get_args(value)) + "."]
     elif what == "data" and lines and str(type(value).__doc__).startswith(lines[0]):
         _log.warning("%s shows the docstring of its type: describe it with `.. data::`", name)
 

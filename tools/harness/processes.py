@@ -19,8 +19,8 @@ def descendants(of: int | None = None) -> set[int]:
             parent = process.read_text().rpartition(")")[2].split()[1]
             children.setdefault(int(parent), []).append(int(process.parent.name))
     found = [os.getpid() if of is None else of]
-    for one in found:
-        found += children.get(one, [])
+    for pid in found:
+        found += children.get(pid, [])
     return set(found[1:])
 
 

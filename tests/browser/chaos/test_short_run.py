@@ -41,6 +41,6 @@ def test_no_data_is_lost(served: Site, tmp_path: Path, browser_name: str) -> Non
             raise
     assert run.returncode == 0, output
     occurred = json.loads((tmp_path / "run.json").read_text())["occurrences"]
-    faults = {one["fault"]["kind"] for one in occurred}
+    faults = {event["fault"]["kind"] for event in occurred}
     assert faults >= {"SIGKILL", "tab crash", "one-way delay", "partition", "introducer killed"}
-    assert [one["note"] for one in occurred if one["note"]] == []
+    assert [event["note"] for event in occurred if event["note"]] == []

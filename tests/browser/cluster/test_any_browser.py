@@ -156,4 +156,4 @@ def test_a_home_screen_icon_opens_its_list_and_no_server_sees_the_key(
     icon.page.goto(manifest["startUrl"].replace(ann.origin, icon.origin))
     icon.expect_titles("Milk")
     assert requests
-    assert [one for one in requests if world.link.strip("#/") in one] == []
+    assert [request for request in requests if world.link.strip("#/") in request] == []

@@ -37,7 +37,7 @@ BLOCK_WEBRTC = """window.RTCPeerConnection = class extends RTCPeerConnection {
 
 def source_of(command: str) -> str:
     source = (ROOT / "apps/todo/src/todo/state.py").read_text()
-    (node,) = (one for one in ast.walk(ast.parse(source)) if getattr(one, "name", "") == command)
+    (node,) = (node for node in ast.walk(ast.parse(source)) if getattr(node, "name", "") == command)
     return f"@command {ast.get_source_segment(source, node)}"
 
 

@@ -47,5 +47,5 @@ def test_a_damaged_link_is_repaired_or_explained(running: Page) -> None:
         expect(page.get_by_test_id("route")).to_have_text("/")
         assert page.url == link
         if "%" in damaged:
-            with_key = [one for one in requests if end[:32] in one]
-            assert [one.partition(" ")[0] for one in with_key] == [damaged], "no referrer has it"
+            with_key = [request for request in requests if end[:32] in request]
+            assert [line.partition(" ")[0] for line in with_key] == [damaged], "no referrer has it"

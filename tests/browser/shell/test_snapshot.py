@@ -82,7 +82,7 @@ def test_random_numbers_differ_in_each_page(python_page: Page) -> None:
     second = json.loads(run(python_page, RANDOM_VALUES))
     assert from_snapshot(python_page)
     assert len(first) == len(second)
-    assert [one for one, other in zip(first, second, strict=True) if one == other] == []
+    assert [value for value, other in zip(first, second, strict=True) if value == other] == []
 
 
 def test_all_modules_that_need_no_javascript_are_in_the_snapshot(python_page: Page) -> None:

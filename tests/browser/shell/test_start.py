@@ -77,7 +77,7 @@ def test_two_tabs_that_open_concurrently_share_what_they_start(open_page: OpenPa
     second.get_by_role("button", name="Use it here").click()
     expect(second.get_by_test_id("total")).to_have_text("1")
     databases = second.evaluate("indexedDB.databases()")
-    assert sum(one["name"].endswith("journal") for one in databases) == 1
+    assert sum(database["name"].endswith("journal") for database in databases) == 1
 
 
 @pytest.mark.nightly

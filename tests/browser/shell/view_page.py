@@ -53,7 +53,7 @@ def second_form(*, joined: bool) -> h.Element:
     box = partial(h.input, name="people", type="checkbox", checked=True)
     return h.form(
         h.input(name="amount", aria_label="Amount"),
-        [box(value=one, aria_label=f"For {one}") for one in ("on", "off", "all")],
+        [box(value=value, aria_label=f"For {value}") for value in ("on", "off", "all")],
         h.button("Share"),
         on_submit=share,
     )

@@ -28,7 +28,7 @@ from wraft.web._shell.page.urls import parse_fragment
 from wraft.web.app import Commands, Person
 
 KEY = "0123456789abcdef" * 2
-COMMAND = reduce(operator.or_, (one.call_type for one in commands_of(TodoState).values()))
+COMMAND = reduce(operator.or_, (command.call_type for command in commands_of(TodoState).values()))
 
 
 @dataclass(eq=False)
@@ -88,7 +88,7 @@ class LocalRoom:
             self.end_waiting()
 
     def discard(self, change: LocalChange) -> None:
-        self.changes = tuple(one for one in self.changes if one is not change)
+        self.changes = tuple(other for other in self.changes if other is not change)
 
     def commit(self, command: Any) -> None:
         apply_function(self.state)(command, Context())

@@ -20,7 +20,7 @@ COUNT_CHANGES = """() => {
 @pytest.fixture
 def second_group(window: TodoWindow) -> int:
     """Fill the list, and return the number of the first row of its second group."""
-    window.remote(*({"type": "add", "id": one, "title": f"Item {one}"} for one in IDS))
+    window.remote(*({"type": "add", "id": item_id, "title": f"Item {item_id}"} for item_id in IDS))
     expect(window.rows).to_have_count(len(IDS))
     return window.page.locator(".todo-list > :first-child > li").count()
 
@@ -63,7 +63,7 @@ def test_the_keyboard_crosses_groups(window: TodoWindow, second_group: int) -> N
 def test_an_item_is_dragged_to_another_group(window: TodoWindow, second_group: int) -> None:
     page, source, target = window.page, second_group + 1, second_group - 2
     window.labels.first.click()  # SortableJS now knows all groups, of which some then go
-    window.remote(*({"type": "remove", "id": one} for one in IDS[100:]))
+    window.remote(*({"type": "remove", "id": item_id} for item_id in IDS[100:]))
     window.row(second_group).evaluate("row => row.scrollIntoView({ block: 'center' })")
     window.row(source).locator("label").hover()
     box = window.row(target).bounding_box()
@@ -76,5 +76,5 @@ def test_an_item_is_dragged_to_another_group(window: TodoWindow, second_group: i
     window.remote({"type": "add", "id": "other", "title": "theirs"})
     page.mouse.up()
     order = [*IDS[:target], IDS[source], *IDS[target:source], *IDS[source + 1 : 100]]
-    window.expect_titles(*(f"Item {one}" for one in order), "theirs")
+    window.expect_titles(*(f"Item {item_id}" for item_id in order), "theirs")
     assert window.ids == [*order, "other"]

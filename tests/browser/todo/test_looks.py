@@ -185,16 +185,16 @@ def test_the_parts_of_the_footer_do_not_overlap(window: TodoWindow, width: int) 
     window.page.set_viewport_size({"width": width, "height": 640})
     parts = [".todo-count", ".filters li:first-child a", ".filters li:last-child a"]
     boxes = [window.page.locator(part).bounding_box() for part in [*parts, ".clear-completed"]]
-    for position, one in enumerate(boxes):
+    for position, box in enumerate(boxes):
         for other in boxes[:position]:
-            assert one is not None
+            assert box is not None
             assert other is not None
             beside = (
-                one["x"] >= other["x"] + other["width"] or other["x"] >= one["x"] + one["width"]
+                box["x"] >= other["x"] + other["width"] or other["x"] >= box["x"] + box["width"]
             )
-            below = one["y"] >= other["y"] + other["height"]
-            above = other["y"] >= one["y"] + one["height"]
-            assert beside or below or above, (one, other)
+            below = box["y"] >= other["y"] + other["height"]
+            above = other["y"] >= box["y"] + box["height"]
+            assert beside or below or above, (box, other)
 
 
 def test_a_long_word_stays_in_its_row(window: TodoWindow) -> None:

@@ -98,7 +98,7 @@ def test_a_row_that_comes_from_far_below_is_not_hit(
     window: TodoWindow, ids: list[str], tap: Tap
 ) -> None:
     more = [f"{number:016x}" for number in range(200)]
-    window.remote(*(add(one, one) for one in more))
+    window.remote(*(add(title, title) for title in more))
     point = aim(window, window.toggle(1))
     window.remote(*map(remove, [*ids, *more[:-4]]))
     window.expect_titles(*more[-4:])
@@ -129,7 +129,7 @@ def test_a_resting_mouse_neither_ticks_nor_edits_the_row_that_moves_under_it(
         pytest.param(8, range(2), range(2, 6), id="at the top of the page"),
         pytest.param(40, [*range(20), *range(28, 40)], range(24, 28), id="above and below"),
         pytest.param(40, range(0, 40, 2), range(21, 29, 2), id="in between"),
-        pytest.param(200, [one for one in range(150) if one % 16], range(154, 158), id="skipped"),
+        pytest.param(200, [number for number in range(150) if number % 16], range(154, 158), id="skipped"),
     ],
 )
 @pytest.mark.usefixtures("ids")
@@ -144,17 +144,17 @@ def test_four_quick_ticks_count_while_a_partner_removes_other_items(
     ticked: range,
 ) -> None:
     style = window.page.add_style_tag(content=f"* {{ overflow-anchor: {anchoring} }}")
-    window.remote(*(add(str(one), f"{one:016x}") for one in range(4, count)))
+    window.remote(*(add(str(number), f"{number:016x}") for number in range(4, count)))
     expect(window.rows).to_have_count(count)
     items = window.ids
     window.row(ticked[1]).evaluate("row => row.scrollIntoView({ block: 'center' })")
-    points = [aim(window, window.toggle(one)) for one in ticked]
-    window.remote(*(remove(items[one]) for one in removed))
+    points = [aim(window, window.toggle(number)) for number in ticked]
+    window.remote(*(remove(items[number]) for number in removed))
     expect(window.rows).to_have_count(count - len(removed))
     for point in points:
         tap(point)
     style.evaluate("style => style.remove()")
-    assert [command["id"] for command in window.proposed] == [items[one] for one in ticked]
+    assert [command["id"] for command in window.proposed] == [items[number] for number in ticked]
 
 
 @pytest.mark.nightly
@@ -168,7 +168,7 @@ def test_the_gap_of_a_removed_row_closes(window: TodoWindow, ids: list[str]) -> 
 @pytest.mark.nightly
 @pytest.mark.usefixtures("ids")
 def test_the_page_does_not_follow_a_reordered_row(window: TodoWindow) -> None:
-    window.remote(*(add(str(one), f"{one:016x}") for one in range(50)))
+    window.remote(*(add(str(number), f"{number:016x}") for number in range(50)))
     window.row(10).evaluate("row => scrollBy(0, row.getBoundingClientRect().top + 10)")
     point = aim(window, window.toggle(12))
     window.remote(to_end(window.ids[10]))

@@ -76,14 +76,14 @@ def undefined_names(code: CodeType, known: Mapping[str, Any]) -> set[str]:
     """Return the global names in a function, and the names in modules, that do not exist."""
     found = set()
     instructions = list(get_instructions(code))
-    for one, following in pairwise(instructions):
-        if one.opname != "LOAD_GLOBAL":
+    for instruction, following in pairwise(instructions):
+        if instruction.opname != "LOAD_GLOBAL":
             continue
-        if one.argval not in known:
-            found.add(one.argval)
+        if instruction.argval not in known:
+            found.add(instruction.argval)
         elif following.opname in ("LOAD_ATTR", "LOAD_METHOD"):
-            owner, name = known[one.argval], following.argval
+            owner, name = known[instruction.argval], following.argval
             if isinstance(owner, ModuleType) and not hasattr(owner, name):
-                found.add(f"{one.argval}.{name}")
+                found.add(f"{instruction.argval}.{name}")
     inner = [each for each in code.co_consts if isinstance(each, CodeType)]
     return found.union(*(undefined_names(each, known) for each in inner))

@@ -60,7 +60,7 @@ class _Region:
                 self.file_input = element
             if "id" in node:
                 known[node["id"]] = element
-                element.reference = {one: partial(on_event, node["id"]) for one in node["events"]}
+                element.reference = {event: partial(on_event, node["id"]) for event in node["events"]}
             return element
 
         def show(text: str) -> None:
@@ -282,7 +282,7 @@ class VirtualDevice(Machine):
         page = self.pages[-1]
         if page.location.is_reloading:  # The address may already be that of the next page.
             return Element("html")
-        children = [one for name in (page.screen, *_FOOT) for one in page.regions[name].children]
+        children = [child for name in (page.screen, *_FOOT) for child in page.regions[name].children]
         if children != self._shown.children:
             self._shown = Element("html", {}, children)
         return self._shown
@@ -316,8 +316,8 @@ class VirtualDevice(Machine):
     async def enter(self, field: Element, text: str) -> None:
         for form in (await self.look()).all("<form"):
             if field in (inputs := form.all("<input")):
-                checked = [one.attributes for one in inputs if one.attributes.get("checked")]
-                values = {one["name"]: one["value"] for one in checked}
+                checked = [field.attributes for field in inputs if field.attributes.get("checked")]
+                values = {attributes["name"]: attributes["value"] for attributes in checked}
                 self._fire(form, "submit", {**values, field.attributes["name"]: text})
                 return
         self._fire(field, "input", text)
@@ -336,7 +336,7 @@ class VirtualDevice(Machine):
 
     async def set_frozen(self, *, frozen: bool) -> None:
         # A real browser finishes or aborts the transactions of a frozen page.
-        while frozen and any(one.transactions for one in self.databases.stored.values()):  # noqa: ASYNC110
+        while frozen and any(database.transactions for database in self.databases.stored.values()):  # noqa: ASYNC110
             await asyncio.sleep(0)
         for page in self.pages:
             if frozen:

@@ -45,13 +45,13 @@ class Liar:
         history = self.current.get(frame.keeper_id)
         if history is None or history.header != header:
             history = _History(header)
-        elif any(history.entries.get(one.index, one).term != one.term for one in entries):
-            common = {i: one for i, one in history.entries.items() if i < entries[0].index}
+        elif any(history.entries.get(entry.index, entry).term != entry.term for entry in entries):
+            common = {i: entry for i, entry in history.entries.items() if i < entries[0].index}
             history = _History(header, common)
         if history not in self.histories:
             self.histories.append(history)
         self.current[frame.keeper_id] = history
-        history.entries.update((one.index, one) for one in entries)
+        history.entries.update((entry.index, entry) for entry in entries)
         if isinstance(request, InstallSnapshot) and request.data:
             history.chunks[request.offset] = request
 
@@ -86,11 +86,11 @@ class Lie:
         return frames.encode_frame(replace(frame, payload=payload))
 
     def _choose(self, real: _History | None) -> _History | None:
-        others = [one for one in self._liar.histories if one is not real]
+        others = [history for history in self._liar.histories if history is not real]
         if others:
             # Recent histories and their last commands are the likeliest to differ visibly.
             other = self._other = RANDOM.choice(others[-RANDOM.choice((1, len(others))) :])
-            commands = [index for index, one in other.entries.items() if one.kind == COMMAND]
+            commands = [index for index, entry in other.entries.items() if entry.kind == COMMAND]
             self._seam = RANDOM.choice(commands[-RANDOM.choice((3, 99)) :] or [0])
             if other.chunks and RANDOM.random() < 0.5:
                 self._seam = other.chunks[0].last_index
@@ -102,8 +102,8 @@ class Lie:
         if (chunk := reply.chunk) and chunk.offset in other.chunks:
             return replace(reply, chunk=replace(chunk, data=other.chunks[chunk.offset].data))
         entries = (
-            other.entries.get(one.index, one) if one.index == self._seam else one
-            for one in reply.entries
+            other.entries.get(entry.index, entry) if entry.index == self._seam else entry
+            for entry in reply.entries
         )
         return replace(reply, entries=tuple(entries))
 

@@ -43,9 +43,9 @@ class Endpoint:
     def send(self, data: object) -> None:
         if self.remote is None or self.is_closed:
             return
-        is_slow = "slow" in (one.process.machine.connectivity for one in (self, self.remote))
+        is_slow = "slow" in (side.process.machine.connectivity for side in (self, self.remote))
         latency = RANDOM.uniform(0.2, 0.4) if is_slow else RANDOM.uniform(0.002, 0.02)
-        if lines := [line for one in (self, self.remote) if (line := one.process.machine.line)]:
+        if lines := [line for side in (self, self.remote) if (line := side.process.machine.line)]:
             latency = sum(RANDOM.uniform(*line) / 2 for line in lines)
         self._queue.append((time.monotonic() + latency, data))
         if len(self._queue) == 1:
@@ -129,8 +129,8 @@ class VirtualServer:
 
     def _accept(self, client: Endpoint, end: Endpoint) -> None:
         client.remote, end.remote = end, client
-        for one in client, end:
-            one.process.on_death.append(one.close)
+        for side in client, end:
+            side.process.on_death.append(side.close)
         end.send(True)
 
     def _accept_member(self, client: Endpoint) -> None:

@@ -18,7 +18,7 @@ WRONG_VALUES: dict[str, Callable[[], Any]] = {
     "huge": lambda: 2**70,
     "surrogate": lambda: "\ud800",
     "object": object,
-    "generator": lambda: (one for one in "ab"),
+    "generator": lambda: (letter for letter in "ab"),
 }
 DEFAULTS = ["salt"]
 

@@ -260,7 +260,7 @@ async def test_no_order_of_starts_changes_the_kind_of_a_cluster(edit: Edit, seed
     try:
         for name in "abc":
             await restart(name, as_draft=draft)
-        await eventually(lambda: all(len(one.status().voters) == 3 for one, _ in running.values()))
+        await eventually(lambda: all(len(member.status().voters) == 3 for member, _ in running.values()))
         for total in range(1, 9):
             name = rng.choice("abc")
             if rng.random() < 0.5:
@@ -355,7 +355,7 @@ async def test_a_bad_value_fails_the_command_that_stored_it() -> None:
 async def test_nondeterminism_is_logged_with_its_line(caplog: pytest.LogCaptureFixture) -> None:
     async with Node(Board()) as node:
         await node.propose(Board.roll())
-    (error,) = [one.getMessage() for one in caplog.records if one.levelno >= logging.ERROR]
+    (error,) = [record.getMessage() for record in caplog.records if record.levelno >= logging.ERROR]
     assert error.startswith(f"{__file__}:")
     assert "Use context.random" in error
 

@@ -45,7 +45,7 @@ def test_a_busy_leader_announces_that_its_next_heartbeat_may_be_late() -> None:
     rig.now += 2 * rig.config.heartbeat_interval
     rig.machine.observers.report_progress()
     rig.wait(2 * rig.config.heartbeat_interval)
-    first, *_, last = (one.idle for one in rig.to("b") if isinstance(one, AppendEntries))
+    first, *_, last = (message.idle for message in rig.to("b") if isinstance(message, AppendEntries))
     assert (first, last) == (True, False)
 
 

@@ -97,7 +97,7 @@ def test_their_sender_is_only_theirs_and_outlives_an_expired_session() -> None:
     first, following = proposals.take(0.0, 0), proposals.take(0.0, 0)
     again = proposals.on_applied(FIRST, [Outcome(EXPIRED, b"")], first.data, 9)
     assert again is not None
-    senders = [decode_session_commands(one.data).sender for one in (first, following, again)]
+    senders = [decode_session_commands(entry.data).sender for entry in (first, following, again)]
     assert senders == ["client:ann", "", "client:ann"]
 
 

@@ -43,7 +43,7 @@ async def four(network: MemoryNetwork | None = None) -> AsyncIterator[list[Membe
     """Start three voters and a learner."""
     network = network or MemoryNetwork()
     async with three(network=network) as members, member(D, network=network) as learner:
-        await eventually(lambda: all(D in one.status().learners for one in members))
+        await eventually(lambda: all(D in node.status().learners for node in members))
         yield [*members, learner]
 
 
@@ -52,7 +52,7 @@ def others(members: list[Member], one: Member) -> list[Member]:
 
 
 def has_leader(members: list[Member]) -> bool:
-    return any(one.status().role is Role.LEADER for one in members)
+    return any(node.status().role is Role.LEADER for node in members)
 
 
 # --- change_members -----------------------------------------------------------------------------
@@ -65,9 +65,9 @@ async def test_a_follower_can_replace_a_member() -> None:
         removed = others(members[:3], follower)[0]
         remaining = others(members, removed)
         await follower.admin.change_members(replace={removed.node_id: D})
-        await eventually(lambda: all(one.status().configuration.settled for one in remaining))
-        assert all(D in one.status().voters for one in remaining)
-        assert all(one.status().configuration.tombstones == (removed.node_id,) for one in remaining)
+        await eventually(lambda: all(node.status().configuration.settled for node in remaining))
+        assert all(D in node.status().voters for node in remaining)
+        assert all(node.status().configuration.tombstones == (removed.node_id,) for node in remaining)
         await eventually(lambda: removed.status().stopped_by(Removed))
         with pytest.raises(Removed):
             await removed.propose(KeyValue.put("k", "w"))
@@ -128,9 +128,9 @@ async def test_the_next_leader_and_the_reason_of_a_halt_are_checked() -> None:
 
 async def test_any_member_can_transfer_the_leadership() -> None:
     async with three() as members:
-        for one, to in zip(members, members[1:] + members[:1], strict=True):
+        for node, to in zip(members, members[1:] + members[:1], strict=True):
             for _ in range(2):
-                assert await one.admin.transfer_leadership(to.node_id) == to.node_id
+                assert await node.admin.transfer_leadership(to.node_id) == to.node_id
         leader = leader_of(members)
         assert await follower_of(members).admin.transfer_leadership() != leader.node_id
 
@@ -171,8 +171,8 @@ async def without_elections() -> AsyncIterator[tuple[AsyncExitStack, list[Member
             )
             for name in (B, C, A)
         ][::-1]
-        await eventually(lambda: all(len(one.status().voters) == 3 for one in members))
-        await eventually(lambda: all(one.status().configuration.settled for one in members))
+        await eventually(lambda: all(len(node.status().voters) == 3 for node in members))
+        await eventually(lambda: all(node.status().configuration.settled for node in members))
         yield leader, members
 
 
@@ -210,7 +210,7 @@ async def test_a_member_that_restarts_alone_shows_all_that_it_showed_when_it_sto
     storages = [MemoryStorage() for _ in range(3)]
     async with three(storages, config=replace(QUICK, commit_save_delay=5000.0)) as members:
         await members[0].propose(KeyValue.put("k", "v"))
-        await eventually(lambda: all(items(one) == {"k": "v"} for one in members))
+        await eventually(lambda: all(items(node) == {"k": "v"} for node in members))
     for name, storage in zip((A, B, C), storages, strict=True):
         async with member(name, storage=storage) as alone:
             assert items(alone) == {"k": "v"}
@@ -230,9 +230,9 @@ async def test_members_without_a_leader_can_compare_their_logs() -> None:
         isolated, learner = members[2], members[3]
         await members[0].propose(KeyValue.put("k", "v"))
         await eventually(lambda: items(isolated) == items(learner) == {"k": "v"})
-        for one in (isolated, learner):
+        for node in (isolated, learner):
             for other in members[:2]:
-                network.disconnect(one.node_id, other.node_id)
+                network.disconnect(node.node_id, other.node_id)
         await eventually(lambda: isolated.status().leader is None)
         isolated.admin.survey_logs()
         await eventually(lambda: D in isolated.status().recovery.log_summaries)
@@ -243,7 +243,7 @@ async def test_members_without_a_leader_can_compare_their_logs() -> None:
 async def test_a_halted_member_disconnects_and_shows_its_state() -> None:
     async with three() as members:
         await members[0].propose(KeyValue.put("k", "v"))
-        await eventually(lambda: all(items(one) == {"k": "v"} for one in members))
+        await eventually(lambda: all(items(node) == {"k": "v"} for node in members))
         halted = leader_of(members)
         halted.host.halt(StorageFailed("its storage was cleared"))
         halted.host.halt(StorageFailed("another problem"))

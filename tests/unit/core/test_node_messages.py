@@ -21,8 +21,8 @@ def observe(members: list[Member]) -> list[tuple[str, str, bytes]]:
     def take(receiver: str, sender: str, data: bytes) -> None:
         received.append((receiver, sender, data))
 
-    for one in members:
-        one.observe_messages(partial(take, one.node_id))
+    for node in members:
+        node.observe_messages(partial(take, node.node_id))
     return received
 
 
@@ -34,14 +34,14 @@ async def test_all_other_members_get_a_message_also_learners_that_are_not_connec
             await stack.enter_async_context(member(name, network=network)) for name in LEARNERS
         ]
         members = [*voters, *learners]
-        await eventually(lambda: all(len(one.status().learners) == 2 for one in members))
+        await eventually(lambda: all(len(node.status().learners) == 2 for node in members))
         received = observe(members)
         learners[0].send_message(b"hello")
         await eventually(lambda: len(received) == 4)
         learners[0].send_message(b"and you", LEARNERS[1])
         await eventually(lambda: len(received) == 5)
         sender = LEARNERS[0]
-        others = sorted(one.node_id for one in members if one is not learners[0])
+        others = sorted(node.node_id for node in members if node is not learners[0])
         assert sorted(received[:4]) == [(name, sender, b"hello") for name in others]
         assert received[4:] == [(LEARNERS[1], sender, b"and you")]
 
@@ -58,14 +58,14 @@ async def test_messages_that_wait_leave_without_another_call() -> None:
 
 async def test_a_flood_of_messages_disturbs_no_leader() -> None:
     async with three() as members:
-        for one in members:
-            one.observe_messages(lambda *_: time.sleep(0.001))  # the cost of handling a message
+        for node in members:
+            node.observe_messages(lambda *_: time.sleep(0.001))  # the cost of handling a message
         leader = leader_of(members)
         term = leader.status().term
         for _ in range(20):
-            for one in members:
+            for node in members:
                 for _ in range(200):
-                    one.send_message(b"x" * 16384)
+                    node.send_message(b"x" * 16384)
             await follower_of(members).read(lambda state: None)
         assert (leader_of(members), leader.status().term) == (leader, term)
 

@@ -39,7 +39,7 @@ def lines(caplog: pytest.LogCaptureFixture) -> Lines:
 
 
 async def all_know(members: list[Member], index: int) -> None:
-    await eventually(lambda: all(one.admin.metadata_index >= index for one in members))
+    await eventually(lambda: all(node.admin.metadata_index >= index for node in members))
 
 
 # --- metadata -------------------------------------------------------------------------------------
@@ -80,12 +80,12 @@ async def test_concurrent_changes_are_all_made_but_only_one_that_expects_an_inde
                 assert expected is not None
 
         async with anyio.create_task_group() as tasks:
-            for one in members:
-                tasks.start_soon(change, one, None)
+            for node in members:
+                tasks.start_soon(change, node, None)
         await all_know(members, max(made))
         async with anyio.create_task_group() as tasks:
-            for one in members:
-                tasks.start_soon(change, one, one.admin.metadata_index)
+            for node in members:
+                tasks.start_soon(change, node, node.admin.metadata_index)
         await all_know(members, max(made))
         assert len(made) == len(members[0].admin.metadata) == 4
 

@@ -330,10 +330,10 @@ async def test_a_correcting_release_heals_a_wrong_value(
         async with devices.open("ann", app) as ann:
             await enter(ann, app.save("Tea"))
             ann.admin.take_snapshot()
-            assert [one[1] for one in data_of(ann.state)[0]] == ["Tea", "?"] * len(history) + [
+            assert [item[1] for item in data_of(ann.state)[0]] == ["Tea", "?"] * len(history) + [
                 "Tea"
             ]
-    assert all(isinstance(one, Refused) for one in ended[2::3])
+    assert all(isinstance(outcome, Refused) for outcome in ended[2::3])
 
 
 async def test_a_value_that_no_release_can_convert_names_the_way_out(tmp_path: Path) -> None:

@@ -113,7 +113,7 @@ async def test_a_replay_that_differs_leaves_the_stored_data_alone(
                 await node.propose_many([Expenses.delete(1)])
             await asyncio.sleep(RECORDED)
         assert (await site.stored()).snapshot is None
-    assert all(len([*one.storage.entries_from(1)]) >= len(site.log) for one in site.keepers)
+    assert all(len([*keeper.storage.entries_from(1)]) >= len(site.log) for keeper in site.keepers)
     async with site.run(Expenses()) as node:
         assert await titles(node) == ["Typo", "Hotel"]
 

@@ -54,8 +54,8 @@ def isolate(network: MemoryNetwork, one: Member, members: list[Member]) -> None:
 async def test_all_members_apply_concurrent_commands_once_and_in_the_same_order() -> None:
     async with three() as members:
         applied: list[list[str]] = [[] for _ in members]
-        for one, keys in zip(members, applied, strict=True):
-            one.observe_applied(lambda command, _, keys=keys: keys.append(command.key))  # type: ignore[misc]
+        for node, keys in zip(members, applied, strict=True):
+            node.observe_applied(lambda command, _, keys=keys: keys.append(command.key))  # type: ignore[misc]
         async with anyio.create_task_group() as group:
             for number in range(60):
                 group.start_soon(members[number % 3].propose, KeyValue.put(str(number), "x"))
@@ -114,8 +114,8 @@ async def test_every_member_reads_what_was_acknowledged() -> None:
         await eventually(lambda: learner.status().leader is not None)
         for number in range(20):
             await members[number % 3].propose(KeyValue.put("k", str(number)))
-            for one in (*members, learner):
-                assert await one.read(value) == str(number)
+            for node in (*members, learner):
+                assert await node.read(value) == str(number)
 
 
 async def test_an_isolated_leader_does_not_answer_reads() -> None:
@@ -129,8 +129,8 @@ async def test_an_isolated_leader_does_not_answer_reads() -> None:
             await leader.read(value, timeout=0.01)
         assert caught.value.leader == leader.node_id
         await follower.propose(KeyValue.put("k", "new"))
-        for one in members:
-            network.connect(leader.node_id, one.node_id)
+        for node in members:
+            network.connect(leader.node_id, node.node_id)
         assert await leader.read(value) == "new"
 
 

@@ -241,7 +241,7 @@ async def test_a_command_that_exhausts_the_stack_waits_for_a_member_that_can_app
             assert await (await cluster.start(C, Deep())).propose(2) == 3
             for name in (A, B):
                 assert cluster.nodes[name].status().state.error
-                assert await (await cluster.start(name, Deep())).read(lambda one: one.total) == 3
+                assert await (await cluster.start(name, Deep())).read(lambda state: state.total) == 3
 
 
 async def test_an_outdated_member_keeps_storing_and_voting(builds: Builds) -> None:

@@ -44,7 +44,7 @@ class Author:
 
     def load(self, source: str, name: str = "Shop") -> Any:
         (self.folder / "generated_shop.py").write_text(source)
-        for module in [one for one in sys.modules if one.startswith("generated_shop")]:
+        for module in [name for name in sys.modules if name.startswith("generated_shop")]:
             del sys.modules[module]
         invalidate_caches()
         return getattr(import_module("generated_shop"), name)
@@ -56,7 +56,7 @@ class Author:
         return "\n".join(said)
 
     def numbers(self) -> list[int]:
-        return [one.number for one in releases_in(self.releases)]
+        return [release.number for release in releases_in(self.releases)]
 
 
 @pytest.fixture

@@ -133,7 +133,7 @@ async def test_the_demo_can_show_an_entry_that_has_caused_a_snapshot() -> None:
         await ann.propose(Work.work(fails=False, seconds=1))
         await eventually(lambda: ann.status().log.snapshot_index > 0)
         assert ann.status().log.snapshot_index in [
-            one.position for one in latest_entries(ann.host, 4)
+            entry.position for entry in latest_entries(ann.host, 4)
         ]
 
 

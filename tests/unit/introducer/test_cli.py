@@ -127,15 +127,15 @@ async def test_a_lack_of_open_files_is_logged_once() -> None:
         assert process.stderr is not None
         with anyio.fail_after(TIMEOUT):
             errors = (await process.stderr.readuntil(b"has too many open files")).decode()
-        for one in idle:
-            one.close()
+        for connection in idle:
+            connection.close()
         async with connect(url, open_timeout=TIMEOUT) as silent:
             silent.transport.pause_reading()  # The shutdown must outlast asyncio's retries.
             idle = [socket.create_connection(("127.0.0.1", port)) for _ in range(200)]
             errors += (await stop(process))[1]
             silent.transport.abort()
-        for one in idle:
-            one.close()
+        for connection in idle:
+            connection.close()
     assert errors.count("has too many open files") == 1
     assert "Traceback" not in errors
 

@@ -24,7 +24,7 @@ def test_the_newest_connection_of_the_address_with_most_is_in_excess() -> None:
         else:
             model.append(ClientSocket(Service(LIMITS), 0.0, number))
             connections.add(model[-1], rng.choice([None, *uses]))
-        numbers = Counter(one.address_use for one in model)
+        numbers = Counter(connection.address_use for connection in model)
         assert len(connections) == len(model)
         assert all(use.connections == numbers[use] for use in uses)
         newcomer = rng.choice([None, *uses])
@@ -35,8 +35,8 @@ def test_the_newest_connection_of_the_address_with_most_is_in_excess() -> None:
         if excess is not None and excess.address_use is not None:
             assert excess.address_use.connections == most
             assert not any(
-                one.address_use is excess.address_use and one.number > excess.number
-                for one in model
+                connection.address_use is excess.address_use and connection.number > excess.number
+                for connection in model
             )
 
 

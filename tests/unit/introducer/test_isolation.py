@@ -53,7 +53,7 @@ async def test_other_rooms_notice_nothing_of_hostile_clients(
             for digit in "0123":
                 tasks.create_task(talk(server, digit * 64, end))
             with anyio.fail_after(TIMEOUT):
-                attacks = (attack(number, one, server) for number, one in enumerate(ATTACKS))
+                attacks = (attack(number, method, server) for number, method in enumerate(ATTACKS))
                 await asyncio.gather(*attacks)
             end.set()
         async with Client(server) as ann, Client(server) as bob:

@@ -50,7 +50,7 @@ def random_request(rng: Random, model: MemoryKeeperStorage) -> KeeperRequest:
 
 def size_of(model: MemoryKeeperStorage) -> int:
     chunks = (
-        2 * len(name) + len(data) for name, one in model.chunks.items() for data in one.values()
+        2 * len(name) + len(data) for name, chunks in model.chunks.items() for data in chunks.values()
     )
     return sum(
         ROW_BYTES + size for size in [*chunks, *(len(e.data) for e in model.entries.values())]
@@ -101,7 +101,7 @@ def test_the_same_requests_get_the_same_replies(
         assert (seen["refused"] > 10) == (copy_bytes == 1000)
         transaction = Transaction(database, limits, ROOMS, today=1)
         rows = database.execute("SELECT allowance FROM keeper_copies")
-        assert transaction.totals() == (2, sum(COPY_BYTES + 2 * one for (one,) in rows))
+        assert transaction.totals() == (2, sum(COPY_BYTES + 2 * row for (row,) in rows))
         for room in ROOMS:
             transaction.delete(room)
         assert transaction.commit(0) == (0, 0)

@@ -98,7 +98,7 @@ async def test_a_room_without_a_copy_relays_within_itself_and_stores_nothing(
     tmp_path: Path,
 ) -> None:
     def files() -> list[bytes]:  # Readers change SQLite's shared memory.
-        return [one.read_bytes() for one in tmp_path.iterdir() if not one.name.endswith("-shm")]
+        return [path.read_bytes() for path in tmp_path.iterdir() if not path.name.endswith("-shm")]
 
     async with (
         keeper(tmp_path) as server,

@@ -32,7 +32,7 @@ def held_bytes(database: Database, number: int) -> int:
         for table in ("copies", "entries", "chunks")
         for row in database.execute(f"SELECT * FROM keeper_{table} WHERE number = ?", (number,))
     ]
-    return sum(64 + sum(len(one) if isinstance(one, bytes) else 8 for one in row) for row in rows)
+    return sum(64 + sum(len(value) if isinstance(value, bytes) else 8 for value in row) for row in rows)
 
 
 def wasteful_request(rng: Random, eve: KeeperClient) -> KeeperRequest:
@@ -63,7 +63,7 @@ async def test_the_database_never_holds_more_than_is_counted(location: str) -> N
                         await eve.ask(Ping())
                 rows = database.execute("SELECT number, allowance FROM keeper_copies")
                 counted = {number: COPY_BYTES + 2 * allowance for number, allowance in rows}
-                assert all(held_bytes(database, one) <= size for one, size in counted.items())
+                assert all(held_bytes(database, room) <= size for room, size in counted.items())
                 assert sum(counted.values()) == server.metrics.keeper["stored_bytes"] <= limit
         assert server.metrics.keeper_refusals["full"] > 10
 

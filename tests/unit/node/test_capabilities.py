@@ -22,8 +22,8 @@ def node_with(storage: Storage, state: Struct | None = None) -> Node[Any]:
 
 def capabilities(value: object) -> set[type]:
     protocols = vars(interfaces).values()
-    optional = [one for one in protocols if getattr(one, "_is_runtime_protocol", False)]
-    return {one for one in optional if isinstance(value, one)}
+    optional = [protocol for protocol in protocols if getattr(protocol, "_is_runtime_protocol", False)]
+    return {protocol for protocol in optional if isinstance(value, protocol)}
 
 
 def test_wrappers_have_the_capabilities_of_what_they_wrap() -> None:

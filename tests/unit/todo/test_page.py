@@ -42,7 +42,7 @@ def ben(visit: Visit[TodoState]) -> Page:
 def elements(node: Any) -> list[h.Element]:
     if isinstance(node, h.Element):
         return [node, *elements(node.children)]
-    return [one for child in node for one in elements(child)] if isinstance(node, list) else []
+    return [element for child in node for element in elements(child)] if isinstance(node, list) else []
 
 
 def draw(page: Page) -> list[h.Element]:
@@ -51,14 +51,14 @@ def draw(page: Page) -> list[h.Element]:
 
 
 def rows(page: Page) -> list[h.Element]:
-    return [one for one in draw(page) if one.tag == "li" and one.key]
+    return [element for element in draw(page) if element.tag == "li" and element.key]
 
 
 def items(page: Page) -> str:
     """The titles with marks: + completed, ~ pending, ! failed, * being edited."""
     marks = {"completed": "+", "pending": "~", "failed": "!", "editing": "*"}
     return " ".join(
-        str(next(one for one in elements(row) if one.tag == "label").children[0])
+        str(next(element for element in elements(row) if element.tag == "label").children[0])
         + "".join(marks.get(name, "") for name in str(row.attributes["class"]).split())
         for row in rows(page)
     )
@@ -162,8 +162,8 @@ def test_line_breaks_that_are_pasted_into_a_title_become_spaces(ann: Page) -> No
 )
 def test_only_web_addresses_are_links(ann: Page, title: str, links: list[str]) -> None:
     ann.room.do.add(title)
-    label = [one for one in draw(ann) if one.tag == "label"][-1]
-    assert [one.attributes["href"] for one in elements(label) if one.tag == "a"] == links
+    label = [element for element in draw(ann) if element.tag == "label"][-1]
+    assert [element.attributes["href"] for element in elements(label) if element.tag == "a"] == links
 
 
 def test_others_see_who_edits_an_item(visit: Visit[TodoState], ann: Page, ben: Page) -> None:
@@ -285,7 +285,7 @@ def test_deleting_offline_spares_a_newer_text(ann: Page, ben: Page, undoes: bool
 def test_a_click_spares_changes_that_have_arrived_but_are_not_drawn_yet(
     ann: Page, ben: Page, control: str
 ) -> None:
-    target = next(one for one in draw(ann) if one.attributes.get("class") == control)
+    target = next(element for element in draw(ann) if element.attributes.get("class") == control)
     edit(ben, "A", "X")
     edit(ben, "B", "Y")
     ben.click("Completed: C")

@@ -31,10 +31,10 @@ def test_the_history_does_not_depend_on_how_often_it_is_drawn() -> None:
 def test_one_can_go_back_and_see_the_same_again() -> None:
     history = History(7, actions=read_actions(ACTIONS))
     run(history, 0.7)
-    count, logs = history.count, [list(history.world.log(one)) for one in "12345"]
+    count, logs = history.count, [list(history.world.log(member)) for member in "12345"]
     later = run(history, 1.5)
     history.rewind(count)
-    assert [list(history.world.log(one)) for one in "12345"] == logs
+    assert [list(history.world.log(member)) for member in "12345"] == logs
     assert run(history, 1.5) == later
 
 
@@ -42,7 +42,7 @@ def test_a_new_action_replaces_those_that_were_still_to_come() -> None:
     history = History(7, actions=read_actions(ACTIONS))
     run(history, 0.45)
     history.act(Action("stop", "5"))
-    assert [one.action.kind for one in history.actions] == ["write", "stop"]
+    assert [action.action.kind for action in history.actions] == ["write", "stop"]
 
 
 def test_what_is_no_action_is_left_out_of_a_url() -> None:

@@ -66,20 +66,20 @@ def test_a_stale_leader_commits_nothing() -> None:
     assert old.role is Role.LEADER
     assert old.commit_index < old.log.last_index
     play(course, 6)
-    assert [bytes(one) for one in course.history.world.applied("1")] == [b"x", b"z"]
+    assert [bytes(member) for member in course.history.world.applied("1")] == [b"x", b"z"]
 
 
 def test_an_entry_of_an_old_term_is_on_a_majority_and_gets_lost() -> None:
     course = Course(LESSONS["old-term"])
     play(course, 5)
     world = course.history.world
-    holders = [one for one in "12345" if any(entry.data == b"x" for entry in world.log(one))]
+    holders = [member for member in "12345" if any(entry.data == b"x" for entry in world.log(member))]
     assert len(holders) >= 3
     assert world.running()["1"].commit_index == 2
     play(course, 8)
     world = course.history.world
-    assert not any(entry.data == b"x" for one in "12345" for entry in world.log(one))
-    assert not any(b"x" in world.applied(one) for one in "12345")
+    assert not any(entry.data == b"x" for member in "12345" for entry in world.log(member))
+    assert not any(b"x" in world.applied(member) for member in "12345")
 
 
 def test_new_members_decide_only_after_both_majorities_have_agreed() -> None:

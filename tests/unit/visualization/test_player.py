@@ -26,12 +26,12 @@ def test_a_lesson_stands_still_until_it_is_resumed() -> None:
     assert player.waiting
     assert list(player.run(9.0)) == []
     list(player.resume())
-    assert [one.major for _, one in player.run(9.0)] == [True]
+    assert [event.major for _, event in player.run(9.0)] == [True]
     assert player.waiting
 
 
 def test_back_returns_to_the_events_that_mattered() -> None:
     player = Player(Address(seed=4))
-    seen = [count for count, one in player.run(0.5) if one.major]
+    seen = [count for count, event in player.run(0.5) if event.major]
     assert [player.back() for _ in seen] == seen[::-1]
     assert player.back() == 0

@@ -19,7 +19,7 @@ def told(history: History, until: float) -> list[Happening]:
 
 def test_a_partition_and_its_end_are_told() -> None:
     history = History(4, actions=read_actions("40000split15.41000write5.42000write2.120000heal"))
-    text = " ".join(one.text for one in told(history, 2.0))
+    text = " ".join(event.text for event in told(history, 2.0))
     assert "S1 and S5 on one side, S2, S3 and S4 on the other" in text
     assert "The leader S5 adds x as entry 3" in text
     assert "S5 has not heard from a majority for an election timeout, so it steps down" in text
@@ -28,7 +28,7 @@ def test_a_partition_and_its_end_are_told() -> None:
 
 def test_the_code_of_each_sentence_can_be_read() -> None:
     actions = "40000stop5.50000cut1.60000write2.90000start5.95000join1.99000timeout3.120000slow4"
-    sources = {one.source for one in told(History(4, actions=read_actions(actions)), 3.0)} - {""}
+    sources = {event.source for event in told(History(4, actions=read_actions(actions)), 3.0)} - {""}
     assert len(sources) > 10
     for source in sources:
         assert read_source(source).startswith("def ")

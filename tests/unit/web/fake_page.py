@@ -90,30 +90,30 @@ class FakePage(Document):
                 for child in node:
                     yield from below(child)
 
-        return ((root, one) for root in self._roots.values() for one in below(root.shown))
+        return ((root, element) for root in self._roots.values() for element in below(root.shown))
 
     def all(self, name: str, *, hidden: bool = False) -> list[Element]:
         """The visible elements with this `data-testid`."""
-        found = (one for _, one in self._all(hidden=hidden))
-        return [one for one in found if one.attributes.get("data-testid") == name]
+        found = (element for _, element in self._all(hidden=hidden))
+        return [element for element in found if element.attributes.get("data-testid") == name]
 
     def tags(self, tag: str) -> list[Element]:
         """The visible elements of this kind."""
-        return [one for _, one in self._all(hidden=False) if one.tag == tag]
+        return [element for _, element in self._all(hidden=False) if element.tag == tag]
 
     def is_shown(self, name: str) -> bool:
         return bool(self.all(name))
 
     def text(self, name: str) -> str:
         """The text of an element, also in the closed panel; "" if there is none."""
-        return " ".join(_text(one.children) for one in self.all(name, hidden=True))
+        return " ".join(_text(element.children) for element in self.all(name, hidden=True))
 
     def rows(self) -> list[str]:
         """The texts of the visible list items."""
-        return [_text(one) for one in self.tags("li")]
+        return [_text(element) for element in self.tags("li")]
 
     def fire(self, element: Element, kind: str, value: object = None) -> None:
-        root = next(root for root, one in self._all(hidden=False) if one is element)
+        root = next(root for root, candidate in self._all(hidden=False) if candidate is element)
         root.fire(self, element, kind, value)
 
     def click(self, *names: str) -> None:
@@ -137,4 +137,4 @@ class FakePage(Document):
     @property
     def lines(self) -> list[str]:
         """The messages that are shown."""
-        return [_text(one.children[0]) for one in self.tags("p") if one.key is not None]
+        return [_text(element.children[0]) for element in self.tags("p") if element.key is not None]

@@ -72,7 +72,7 @@ class Bill(Struct):
 
     @command
     def split(self, context: Context, amount: Decimal, people: list[str]) -> None:
-        self.shares = {one: amount / len(people) for one in people}
+        self.shares = {person: amount / len(people) for person in people}
 
 
 def window_of(view: Callable[[Bill, Room[Bill]], h.Child]) -> Window[Bill]:
@@ -83,9 +83,9 @@ def test_a_form_fills_a_command_and_keeps_entries_that_do_not_fit() -> None:
     ann = window_of(
         lambda bill, room: h.form(
             h.input(name="amount", type="number", aria_label="Amount"),
-            [h.input(name="people", type="checkbox", value=one, aria_label=one) for one in "abc"],
+            [h.input(name="people", type="checkbox", value=name, aria_label=name) for name in "abc"],
             h.button("Split"),
-            [h.p(one, " ", share) for one, share in bill.shares.items()],
+            [h.p(name, " ", share) for name, share in bill.shares.items()],
             on_submit=room.do.split,
         )
     )
@@ -181,7 +181,7 @@ def test_what_a_form_gives_can_be_given_back(
         got.append(field)
 
     save.__annotations__ = {"field": kind}
-    options = [h.option(one, value=one) for one in Size]
+    options = [h.option(size, value=size) for size in Size]
     make = partial(h.select, options) if "multiple" in attributes else h.input
     field = make(name="field", value=value, **attributes)
     window_of(lambda *_: h.form(field, h.button("Save"), on_submit=save)).click("Save")

@@ -61,10 +61,10 @@ class RunModel:
             # The end of a phase cuts an interval short, and one answer in 2 ms is not a rate.
             is_short = point.seconds < INTERVAL / 2
             recent = points[max(0, number - _RECENT) : number + 1] if is_short else [point]
-            took = sum(one.seconds for one in recent) or INTERVAL
-            writes = round(sum(one.writes for one in recent) / took)
-            reads = round(sum(one.reads for one in recent) / took)
-            errors = round(sum(one.errors for one in recent) / took)
+            took = sum(sample.seconds for sample in recent) or INTERVAL
+            writes = round(sum(sample.writes for sample in recent) / took)
+            reads = round(sum(sample.reads for sample in recent) / took)
+            errors = round(sum(sample.errors for sample in recent) / took)
             throughput.append((point.at, writes, reads, errors or None))
             # An interval without answers has no latency.
             latencies = point.p50, point.p95, point.p99, point.max
@@ -145,4 +145,4 @@ def _merge_bins(buckets: Sequence[tuple[float, int]]) -> list[tuple[float, int]]
     counts = [0] * (places[-1] // merged + 2)
     for place, (_, number) in zip(places, buckets, strict=True):
         counts[place // merged] += number
-    return [(first * BUCKET_RATIO ** (place * merged), one) for place, one in enumerate(counts)]
+    return [(first * BUCKET_RATIO ** (place * merged), total) for place, total in enumerate(counts)]

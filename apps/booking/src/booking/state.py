@@ -52,7 +52,7 @@ class Plan(Struct):
             place = max(0, order.index(id) + places)
             order.remove(id)
             order.insert(place, id)
-            self.slots = {one: self.slots[one] for one in order}
+            self.slots = {slot_id: self.slots[slot_id] for slot_id in order}
 
     @command
     def restore(self, context: Context, id: str, slot: Slot) -> None:

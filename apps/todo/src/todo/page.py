@@ -132,7 +132,7 @@ def filtered(
     edit = room.local(Window).edit
     completed = room.route == "/completed"
     kept = {*notes, edit and edit.id}
-    return {id: one for id, one in todos.items() if one.completed == completed or id in kept}
+    return {id: todo for id, todo in todos.items() if todo.completed == completed or id in kept}
 
 
 def visible(todos: dict[str, Todo], notes: dict[str, Note], window: Window) -> dict[str, Todo]:

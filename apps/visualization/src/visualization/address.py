@@ -18,7 +18,7 @@ class Address(Struct, frozen=True):
 
 def read_address(fragment: str) -> Address:
     """Parse a URL fragment, falling back to the first lesson if it is invalid."""
-    values = {key: one[-1] for key, one in parse_qs(fragment.lstrip("#")).items()}
+    values = {key: values[-1] for key, values in parse_qs(fragment.lstrip("#")).items()}
     seed = values.get("seed", "")
     if seed.isdecimal():
         return Address("", int(seed), tuple(read_actions(values.get("do", ""))))

@@ -48,7 +48,7 @@ class Controls:
             told = self.player.step(major=True)
         else:
             told = list(self.player.run(self.world.now + seconds * 10 ** (self.speed / 50 - 2.6)))
-        self._tell(one for one in told if one[1].major)
+        self._tell(event for event in told if event[1].major)
         self.playing = not self.player.waiting
         return bool(told) or self.player.waiting
 
@@ -56,7 +56,7 @@ class Controls:
         """Play or pause."""
         self.playing = not self.playing
         if self.playing:
-            self._tell(one for one in self.player.resume() if one[1].major)
+            self._tell(event for event in self.player.resume() if event[1].major)
 
     def step(self) -> None:
         """Pause at the next event."""
@@ -67,7 +67,7 @@ class Controls:
         """Pause at the previous major event."""
         self.playing = False
         count = self.player.back()
-        self.story = [one for one in self.story if one[0] <= count]
+        self.story = [event for event in self.story if event[0] <= count]
 
     def resume(self) -> None:
         """Continue the lesson, or open the next one."""

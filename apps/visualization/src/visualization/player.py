@@ -59,7 +59,7 @@ class Player:
     def step(self, *, major: bool = False) -> list[Told]:
         """Advance to the next event that has a description."""
         told = list(self.resume())
-        while not any(one.major or not major for _, one in told):
+        while not any(event.major or not major for _, event in told):
             event = self.history.advance(inf)
             if event is None:
                 break
@@ -81,7 +81,7 @@ class Player:
     def _after(self, event: Event) -> Iterator[Told]:
         count = self.history.count
         happenings = tell(self.world, event)
-        if any(one.major for one in happenings):
+        if any(happening.major for happening in happenings):
             self._major.append(count)
         for happening in happenings:
             yield count, happening

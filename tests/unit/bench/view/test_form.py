@@ -43,7 +43,7 @@ def test_a_preset_is_shown_as_selected_and_starts_a_run(preset: str) -> None:
     page = show(lambda: form.view(running=False, complete=True))
     page.click(preset)
     page.click("Start with these settings")
-    assert [one for one in PRESETS if page.find(one).attributes["aria-pressed"]] == [preset]
+    assert [preset for preset in PRESETS if page.find(preset).attributes["aria-pressed"]] == [preset]
     assert plans == [read_form(texts(**PRESETS[preset])).plan]
 
 

@@ -36,8 +36,8 @@ class Members:
             self.network.disconnect(one, other)
 
     def heal(self) -> None:
-        for one, other in ((A, B), (A, C), (B, C)):
-            self.network.connect(one, other)
+        for first, other in ((A, B), (A, C), (B, C)):
+            self.network.connect(first, other)
 
 
 @asynccontextmanager
@@ -51,8 +51,8 @@ async def three() -> AsyncIterator[Members]:
             )
             for name in (A, B, C)
         ]
-        await eventually(lambda: all(len(one.status().voters) == 3 for one in nodes))
-        await eventually(lambda: all(one.status().leader is not None for one in nodes))
+        await eventually(lambda: all(len(node.status().voters) == 3 for node in nodes))
+        await eventually(lambda: all(node.status().leader is not None for node in nodes))
         yield Members(network, nodes)
 
 

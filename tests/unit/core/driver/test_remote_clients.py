@@ -164,7 +164,7 @@ def test_a_follower_forwards_batches_that_arrive_together_in_one_message() -> No
     first, *others = (client.put().request for client in clients_of(rig, 16))
     rig.wait(0)
     forwards = [message for message in rig.to("b") if isinstance(message, Forward)]
-    assert [[one.request for one in each.proposals] for each in forwards] == [[first], others]
+    assert [[proposal.request for proposal in each.proposals] for each in forwards] == [[first], others]
 
 
 def test_a_single_write_does_not_wait_although_other_clients_are_connected() -> None:

@@ -13,7 +13,7 @@ def copies_of(rig: Rig) -> tuple[StateTransfers, list[StateRequest | StateChunk]
     """Return the copies of this member, whose clock stands at 0, and the messages they send."""
     sent: list[StateRequest | StateChunk] = []
     copies = StateTransfers(
-        rig.raft, rig.machine, rig.health, lambda _, one: sent.append(one), lambda: 0
+        rig.raft, rig.machine, rig.health, lambda _, message: sent.append(message), lambda: 0
     )
     return copies, sent
 
@@ -49,9 +49,9 @@ def test_only_a_request_that_is_overdue_is_repeated() -> None:
     copies.fetch("c", 8, newer_than=0, timeout=interval / 2, done=results.append)
     copies.due(0)
     copies.due(interval / 2)
-    assert (results, [one.request for one in sent]) == ([None], [7, 8])
+    assert (results, [message.request for message in sent]) == ([None], [7, 8])
     copies.due(interval)
-    assert [one.request for one in sent] == [7, 8, 7]
+    assert [message.request for message in sent] == [7, 8, 7]
 
 
 def test_a_copy_is_not_resumed_after_its_peer_has_disconnected() -> None:

@@ -196,7 +196,7 @@ async def test_old_members_that_meet_the_new_cluster_are_removed() -> None:
         await olds[0].propose(KeyValue.put("k", "old"))
         for old, new in links:
             network.connect(old, new)
-        await eventually(lambda: all(one.status().stopped_by(Removed) for one in olds))
+        await eventually(lambda: all(old.status().stopped_by(Removed) for old in olds))
         assert await d.propose(KeyValue.put("k", "newer")) == "new"
         await eventually(lambda: items(survivor) == items(e) == {"k": "newer"})
 

@@ -68,8 +68,8 @@ def test_only_an_edit_of_the_state_is_other_code(
     edited = {name: text.replace(old, new) for name, text in files.items()}
     assert edited != files
     before, after = (
-        code_of(write(tmp_path / "generated_app", one).parent, "generated_app.page", "Counter")
-        for one in (files, edited)
+        code_of(write(tmp_path / "generated_app", version).parent, "generated_app.page", "Counter")
+        for version in (files, edited)
     )
     assert (before.fingerprint() == after.fingerprint()) == is_same
 
@@ -225,7 +225,7 @@ def test_a_fingerprint_describes_the_code_that_was_imported(tmp_path: Path) -> N
     with builds_in(write(tmp_path, FILES)):
         shop = import_module("generated_shop").Shop
         write(tmp_path, {name: text.replace("int", "float") for name, text in FILES.items()})
-        assert [one.hash for one in releases_of(shop).usable] == [FINGERPRINT]
+        assert [release.hash for release in releases_of(shop).usable] == [FINGERPRINT]
 
 
 def test_an_import_inside_a_command_gets_the_code_of_the_fingerprint(tmp_path: Path) -> None:

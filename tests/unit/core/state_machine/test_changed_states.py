@@ -168,7 +168,7 @@ def test_a_subclass_with_more_fields_is_not_saved() -> None:
 
 
 def test_a_command_with_a_renamed_field_is_refused_and_one_without_a_new_field_is_not() -> None:
-    stored = [msgspec.msgpack.encode(one) for one in (Other(), Old("a"), Other())]
+    stored = [msgspec.msgpack.encode(command) for command in (Other(), Old("a"), Other())]
     with pytest.raises(DecodeError, match=r"New has no field `title`.*commands stay in the log"):
         CommandDecoder(New | Other).decode_all(stored)
     assert CommandDecoder(Larger | Other).decode_all(stored) == [Other(), Larger("a"), Other()]

@@ -61,7 +61,7 @@ def test_with_both_variables_the_token_is_used_where_it_can_be(
     monkeypatch.setenv("WRAFT_KEY", KEY)
     monkeypatch.setenv("WRAFT_TOKEN", TOKEN)
     wraft(*arguments.split(), *SERVER)
-    assert [type(one) for one in used] == [kind]
+    assert [type(error) for error in used] == [kind]
 
 
 def test_no_file_stays_if_no_token_was_made() -> None:

@@ -312,7 +312,7 @@ async def test_a_client_that_hides_a_commands_version_stops_no_older_member(sent
             with lie, unchecked, pytest.raises(Refused, match="another version"):
                 await client.propose(Tickets.buy(1))
             await client.propose(Tickets.buy(1))
-        await eventually(lambda: all(one.node.state.left == 999 for one in members.members))
+        await eventually(lambda: all(member.node.state.left == 999 for member in members.members))
 
 
 async def test_old_and_new_clients_work_throughout_a_rolling_update(tmp_path: Path) -> None:

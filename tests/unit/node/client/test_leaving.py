@@ -36,7 +36,7 @@ async def test_a_member_that_is_cut_off_from_the_others_is_left(
             addresses.append(f"127.0.0.1:{tcp.port}")
         first, cut_off, last = members
         first.node.admin.bootstrap()
-        await eventually(lambda: all(one.node.status().fault_tolerance for one in members))
+        await eventually(lambda: all(member.node.status().fault_tolerance for member in members))
         token = await members[0].tokens.create(ALL_RIGHTS)
         async with Client(Store, addresses[1], token, timeout=60) as client:
             assert await client.propose(Store.add("n")) == 1
@@ -86,7 +86,7 @@ async def test_a_follower_whose_disk_hangs_is_left() -> None:
             members.append(await stack.enter_async_context(member))
             addresses.append(f"127.0.0.1:{tcp.port}")
         members[0].node.admin.bootstrap()
-        await eventually(lambda: all(one.node.status().fault_tolerance for one in members))
+        await eventually(lambda: all(member.node.status().fault_tolerance for member in members))
         token = await members[0].tokens.create(ALL_RIGHTS)
         async with Client(Store, addresses[1], token, timeout=60) as client:
             watch = client.watch(Store.get("colour"))

@@ -135,7 +135,7 @@ async def test_a_token_that_expires_ends_its_watches(tmp_path: Path) -> None:
             await servers.leader.propose(Store.put("colour", "blue"))
             with pytest.raises(Stopped, match="has expired"):
                 await asyncio.wait_for(change, 60)
-        assert [one.state for one in await Tokens(servers.leader).list()] == ["expired"]
+        assert [token.state for token in await Tokens(servers.leader).list()] == ["expired"]
 
 
 async def test_a_member_that_is_cut_off_stops_serving_also_after_a_restart(
@@ -248,8 +248,8 @@ async def test_revoking_all_also_ends_the_tokens_that_are_made_meanwhile(
         before_next_change(member, lambda: member.tokens.create(ALL_RIGHTS), monkeypatch)
         revoked = await member.tokens.revoke_all()
         listed = await member.tokens.list()
-        assert [one.state for one in listed] == ["revoked", "revoked"]
-        assert revoked == tuple(one.id for one in listed)
+        assert [token.state for token in listed] == ["revoked", "revoked"]
+        assert revoked == tuple(token.id for token in listed)
 
 
 async def test_revoking_all_does_not_hide_its_changes_behind_a_later_error(
@@ -269,7 +269,7 @@ async def test_a_record_that_is_no_token_does_not_keep_others_from_ending() -> N
         await member.node.admin.set_metadata({"token/000000000000": b"nonsense"})
         await member.tokens.revoke(id_of(members.token))
         await eventually(lambda: bool(ends))
-        assert [one.state for one in await member.tokens.list()] == ["revoked"]
+        assert [token.state for token in await member.tokens.list()] == ["revoked"]
 
 
 async def test_a_thief_cannot_leave_a_token_that_is_too_short_to_revoke() -> None:
@@ -291,10 +291,10 @@ async def test_tokens_that_are_made_concurrently_leave_room_for_a_new_key(
     async with cluster(3) as members:
         stores = [member.tokens for member in members.members]
         made = await asyncio.gather(
-            *(one.create(ALL_RIGHTS, name="x" * 40_000) for one in stores), return_exceptions=True
+            *(store.create(ALL_RIGHTS, name="x" * 40_000) for store in stores), return_exceptions=True
         )
-        assert ["revoke some first" in str(one) for one in made].count(True) == 2
-        await asyncio.gather(*(one.create(ALL_RIGHTS) for one in stores * 2))
+        assert ["revoke some first" in str(result) for result in made].count(True) == 2
+        await asyncio.gather(*(store.create(ALL_RIGHTS) for store in stores * 2))
         assert len(await stores[0].list()) == 8
 
 
@@ -319,7 +319,7 @@ async def test_a_restore_brings_back_the_tokens_of_the_backup() -> None:
     restored = MemoryStorage()
     await restore_backup(backup, lambda: restored, member.node_id)
     async with member_at(address, restored) as member:
-        assert [(one.id, one.state) for one in await member.tokens.list()] == [
+        assert [(token.id, token.state) for token in await member.tokens.list()] == [
             (id_of(old), "valid")
         ]
 
@@ -333,13 +333,13 @@ async def test_tokens_that_have_ended_make_room_and_valid_ones_never(
         store = members.members[0].tokens
         for name in "abc":
             await store.revoke(id_of(await store.create(ALL_RIGHTS, name=name)))
-        assert [one.name for one in await store.list()] == ["", "b", "c"]
+        assert [token.name for token in await store.list()] == ["", "b", "c"]
         first = await store.create(ALL_RIGHTS, name="first".ljust(40_000))
         with pytest.raises(OperationRefused, match="revoke some first"):
             await store.create(ALL_RIGHTS, name="x" * 40_000)
         await store.revoke(id_of(first))
         await store.create(ALL_RIGHTS, name="second".ljust(40_000))
-        assert [one.name.strip() for one in await store.list()] == ["", "second"]
+        assert [token.name.strip() for token in await store.list()] == ["", "second"]
 
 
 async def test_invalid_arguments_change_nothing() -> None:
@@ -357,4 +357,4 @@ async def test_invalid_arguments_change_nothing() -> None:
         with pytest.raises(OperationRefused, match="there is no token with this id") as unknown:
             await store.revoke(members.token)
         assert members.token not in str(unknown.value)
-        assert [one.state for one in await store.list()] == ["valid"]
+        assert [token.state for token in await store.list()] == ["valid"]

@@ -113,7 +113,7 @@ async def test_doctor_reports_that_the_time_of_the_log_stays_ahead(machine: Mach
     async def problems() -> list[str]:
         report = await GetStatus().run(machine.member, Caller("", "a test", ALL_RIGHTS))
         findings = examine_report(report)
-        return [one.text for one in findings if one.is_problem and one.subject == "time"]
+        return [finding.text for finding in findings if finding.is_problem and finding.subject == "time"]
 
     await machine.member.node.propose("with the right clock")
     assert await problems() == []

@@ -40,7 +40,7 @@ async def test_a_write_that_waits_for_init_survives_the_loss_of_the_founder() ->
         a.node.observe_applied(cut_off)
         stop_writing = a.node.observe_status(write)  # One write at each step of init.
         init = asyncio.create_task(a.init())
-        await eventually(lambda: any(one.done() for one in writes))
+        await eventually(lambda: any(write.done() for write in writes))
         stop_writing()
         for task in init, *writes:
             task.cancel()

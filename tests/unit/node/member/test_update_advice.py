@@ -85,7 +85,7 @@ class Project:
 
     def load(self) -> Any:
         """Import the State as a new process would."""
-        for module in [one for one in sys.modules if one.startswith("generated_bank")]:
+        for module in [name for name in sys.modules if name.startswith("generated_bank")]:
             del sys.modules[module]
         invalidate_caches()
         return import_module("generated_bank").Bank
@@ -106,9 +106,9 @@ class Project:
     def follow(self, advice: str, option: str = "") -> None:
         """Run the `wraft release` that the advice quotes, with this option if it quotes one."""
         quoted = re.findall(r"`([^`]+)`", advice)
-        command = next(one for one in quoted if one.startswith("wraft release"))
+        command = next(command for command in quoted if command.startswith("wraft release"))
         if option:
-            found = next(one for one in quoted if option in one)
+            found = next(command for command in quoted if option in command)
             command = found if found.startswith("wraft") else f"{command} {found}"
         result = self.run(command)
         assert result.code == 0, result
@@ -194,7 +194,7 @@ async def test_code_that_ran_without_its_folder_keeps_its_number(
     project.release(with_field(CENTS).replace("version < 2", "version == 1"))
     if restores:
         project.follow(f"`wraft release {STATE} --from DATA_DIR`")
-    assert sorted(one.name[:2] for one in project.releases.glob("r*")) == ["r1", "r2", "r3"]
+    assert sorted(path.name[:2] for path in project.releases.glob("r*")) == ["r1", "r2", "r3"]
     assert await project.pay(1) == 2000
     assert await project.pay(1) == 2001
 

@@ -341,7 +341,7 @@ def shows_a_clone(route: Route, message: object, place: Place) -> bool:
 
 
 def harmless_changes(route: Route, value: Any) -> list[tuple[Place, object]]:
-    return [one for one in changes_of(value) if not shows_a_clone(route, value[1], one[0])]
+    return [change for change in changes_of(value) if not shows_a_clone(route, value[1], change[0])]
 
 
 def payload_of(header: bytes, message: bytes) -> bytes:

@@ -45,7 +45,7 @@ class Library(msgspec.Struct):
 
     @query
     def get(self, ids: list[int]) -> list[str]:
-        return [self.books[one] for one in ids]
+        return [self.books[book_id] for book_id in ids]
 
     @query
     def first(self, count: int) -> list[str]:
@@ -258,6 +258,6 @@ async def test_a_result_with_too_many_values_is_never_decoded(
     for rows in 2, 3:
         reader.ask(how, "grid", rows=rows)
     await eventually(lambda: len(reader.received) == 2)
-    small, large = sorted(reader.received, key=lambda one: one.number)
+    small, large = sorted(reader.received, key=lambda book: book.number)
     assert isinstance(small, m.Answered)
     assert "too many values" in large.message

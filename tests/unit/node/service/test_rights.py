@@ -114,9 +114,9 @@ class Attacker:
         applied = await self.exchange(m.Propose(first, m.encode(batch)))
         return [
             "denied"
-            if one.status == FAILED and one.data.startswith(m.DENIED)
-            else msgspec.msgpack.decode(one.data)
-            for one in applied.outcomes
+            if outcome.status == FAILED and outcome.data.startswith(m.DENIED)
+            else msgspec.msgpack.decode(outcome.data)
+            for outcome in applied.outcomes
         ]
 
     async def may_ask(self, query: object, *, wait: bool = False) -> bool:

@@ -78,8 +78,8 @@ def connection_of(storage: SqliteStorage) -> sqlite3.Connection:
 
 def files(path: Path) -> dict[str, bytes]:
     """The contents of all files in the directory of `path`, except the lock."""
-    found = (one for one in path.parent.iterdir() if not one.name.endswith("-lock"))
-    return {one.name: one.read_bytes() for one in found if one.is_file()}
+    found = (file for file in path.parent.iterdir() if not file.name.endswith("-lock"))
+    return {file.name: file.read_bytes() for file in found if file.is_file()}
 
 
 def size(path: Path) -> int:
@@ -87,7 +87,7 @@ def size(path: Path) -> int:
 
 
 def names(folder: Path) -> list[str]:
-    return sorted(one.name for one in folder.iterdir())
+    return sorted(file.name for file in folder.iterdir())
 
 
 def replace_bytes(path: Path, old: bytes, new: bytes) -> None:

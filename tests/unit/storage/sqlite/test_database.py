@@ -21,7 +21,7 @@ def test_all_files_of_a_running_member_are_private(path: Path) -> None:
     database = Database(path, CLUSTER, None)
     database.read()
     database.start_writing()
-    assert {stat.S_IMODE(one.stat().st_mode) for one in path.parent.iterdir()} == {0o600}
+    assert {stat.S_IMODE(file.stat().st_mode) for file in path.parent.iterdir()} == {0o600}
     database.close()
 
 

@@ -32,7 +32,7 @@ pytestmark = pytest.mark.real_clock
 
 
 def threads() -> list[str]:
-    return [one.name for one in threading.enumerate() if one.name == "wraft-storage-sqlite"]
+    return [thread.name for thread in threading.enumerate() if thread.name == "wraft-storage-sqlite"]
 
 
 @pytest.mark.parametrize("name", ["", "x" * 201, "two\nlines", "nul\0"])
@@ -109,7 +109,7 @@ async def test_records_that_a_waiting_checkpoint_replaces_are_not_written(path: 
         storage.append(b"after", lambda _: order.append("after"))
         resume.set()
     assert order == ["slow", "replaced", "checkpoint", "after"]
-    assert sum("INSERT INTO journal" in one for one in statements) == 2
+    assert sum("INSERT INTO journal" in statement for statement in statements) == 2
     journal = await loaded(path)
     assert (journal.checkpoint, journal.records) == (b"all", [b"after"])
 

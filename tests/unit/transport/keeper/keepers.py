@@ -124,7 +124,7 @@ async def look_at(transport: NativeKeeperTransport) -> tuple[KeeperInfo, ...]:
     """Return what each keeper tells a newcomer, which joins no cluster."""
     await transport.start(new_member_id(), lambda _peer, _message: None, lambda _peers: None)
     try:
-        await eventually(lambda: all(one.connected or one.error for one in transport.keepers))
+        await eventually(lambda: all(keeper.connected or keeper.error for keeper in transport.keepers))
         return transport.keepers
     finally:
         await transport.stop()

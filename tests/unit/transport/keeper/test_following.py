@@ -60,7 +60,7 @@ async def test_without_a_notice_it_shows_what_a_quorum_took_in_its_term(
         await ann.node.propose("last words")
         await eventually(
             lambda: all(
-                one.match_index > notified for one in ann.node.status().peers.progress.values()
+                peer.match_index > notified for peer in ann.node.status().peers.progress.values()
             )
         )
     for keeper in room.keepers[there:]:

@@ -87,9 +87,9 @@ async def test_two_addresses_of_one_keeper_have_one_vote(room: Room) -> None:
     urls = [keeper.url, keeper.url.replace("127.0.0.1", "localhost")]
     async with Endpoint("bob", NativeKeeperTransport(room.key, urls, settings=SETTINGS)) as bob:
         await eventually(
-            lambda: any("reconnected" in str(one.error) for one in bob.transport.keepers)
+            lambda: any("reconnected" in str(keeper.error) for keeper in bob.transport.keepers)
         )
-        await eventually(lambda: sum(one.connected for one in bob.transport.keepers) == 1)
+        await eventually(lambda: sum(keeper.connected for keeper in bob.transport.keepers) == 1)
         [keeper_id] = bob.peers
         assert bob.transport.send(keeper_id, encode_message(FetchLog(0)))
         await eventually(lambda: bob.received)
@@ -267,6 +267,6 @@ async def test_a_ping_needs_a_majority_of_the_keepers(room: Room) -> None:
         await ann.transport.ping()
         for keeper in keepers[:2]:
             await keeper.stop()
-        await eventually(lambda: sum(one.connected for one in ann.transport.keepers) == 1)
+        await eventually(lambda: sum(keeper.connected for keeper in ann.transport.keepers) == 1)
         with pytest.raises(OperationRefused, match="too few"):
             await ann.transport.ping()

@@ -182,10 +182,10 @@ class SimulatedMember:
 def all_connected(members: Sequence[SimulatedMember]) -> bool:
     """Whether all members are connected, and both ends of each connection have one offer."""
     return all(
-        one.peers == {other.member for other in members if other is not one} for one in members
+        member.peers == {other.member for other in members if other is not member} for member in members
     ) and all(
-        one.peering(two.member).offer == two.peering(one.member).offer
-        for one, two in itertools.combinations(members, 2)
+        first.peering(two.member).offer == two.peering(first.member).offer
+        for first, two in itertools.combinations(members, 2)
     )
 
 

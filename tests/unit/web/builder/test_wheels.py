@@ -132,7 +132,7 @@ def test_given_and_installed_packages_are_not_looked_up(
 def test_the_committed_locks_fit_their_apps(pyodide: Pyodide, tmp_path: Path) -> None:
     """If this fails, run `make lock`. Else each build changes a committed file."""
     places = ("apps/*", "examples/*", "tests/browser/shell/counter", "tests/chaos/app")
-    for path in (one for place in places for one in REPOSITORY.glob(f"{place}/pyproject.toml")):
+    for path in (path for place in places for path in REPOSITORY.glob(f"{place}/pyproject.toml")):
         name = tomllib.loads(path.read_text())["project"]["name"]
         lock = Path(shutil.copy(path.with_name(LOCK), tmp_path))
         with open_pyodide(pyodide.cache, print):

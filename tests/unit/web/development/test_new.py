@@ -42,7 +42,7 @@ def test_its_name_is_everywhere(app: Path) -> None:
     for path in app.rglob("*"):
         if path.is_file():
             text = path.read_text().lower()
-            assert not any(one in text for one in ("my app", "my-app", "my_app", "template"))
+            assert not any(word in text for word in ("my app", "my-app", "my_app", "template"))
 
 
 @pytest.mark.parametrize(

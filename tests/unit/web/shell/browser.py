@@ -241,7 +241,7 @@ class Devices:
 async def listed(browser: Browser) -> list[str]:
     """The names of the clusters in "Your lists"."""
     store = browser.store
-    return [one.name for one in await stored_clusters(store.area, store.browser, store.app)]
+    return [cluster.name for cluster in await stored_clusters(store.area, store.browser, store.app)]
 
 
 async def has_total(browser: Browser, total: int) -> None:

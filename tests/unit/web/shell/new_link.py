@@ -20,9 +20,9 @@ async def meet(devices: Devices, count: int, *, target_size: int = 1) -> list[Br
     add = partial(devices.add, target_size=target_size, as_owner=True)
     made = [await add(bootstrap=not n) for n in range(count)]
     await made[0].app.member.propose(Add(7))
-    for one in made:
-        await has_total(one, 7)
-        await one.until(partial(is_settled, one))
+    for window in made:
+        await has_total(window, 7)
+        await window.until(partial(is_settled, window))
     return made
 
 

@@ -33,7 +33,7 @@ async def pair(devices: Devices, monkeypatch: pytest.MonkeyPatch) -> tuple[Brows
 
 def versions(browser: Browser) -> list[int]:
     daily = browser.session.earlier_versions.daily
-    return [len(json.loads(daily.read(one))["state"]["items"]) for one in daily.items()]
+    return [len(json.loads(daily.read(item))["state"]["items"]) for item in daily.items()]
 
 
 async def change(author: Browser, amount: int, reader: Browser) -> None:

@@ -23,7 +23,7 @@ from wraft.web._shell.page.urls import find_owner_secret
 
 def listed(browser: Browser) -> list[str]:
     return sorted(
-        one.name for one in browser.session.room.presence.identity.directory.profiles.values()
+        profile.name for profile in browser.session.room.presence.identity.directory.profiles.values()
     )
 
 
@@ -42,7 +42,7 @@ async def add(devices: Devices, *, creates: bool = False, as_owner: bool = False
 
 async def tap(browser: Browser, name: str) -> None:
     await browser.shows("known-person", name)
-    (button,) = (one for one in browser.page.all("known-person") if one.children == [name])
+    (button,) = (option for option in browser.page.all("known-person") if option.children == [name])
     browser.page.fire(button, "click")
     await asyncio.sleep(0)
 
@@ -184,15 +184,15 @@ async def test_a_second_device_sends_as_the_person_whose_name_it_picks(
     assert not await is_asked(phone)
     person = ben.app.member.me
     assert phone.app.member.me == person
-    assert [await sender(one) for one in (ben, phone)] == [f"{person.id} False"] * 2
+    assert [await sender(window) for window in (ben, phone)] == [f"{person.id} False"] * 2
     await ann.until(lambda: len(ann.session.room.presence.people.devices) == 2)
     assert ann.app.member.people == (person,)
     await ben.until(lambda: len(ben.session.room.presence.people.devices) == 2)
     assert ben.app.member.people == (ann.app.member.me,)
 
     received: list[str] = []
-    for one in ben, phone:
-        one.app.member.observe_messages(lambda sender, _data: received.append(sender))
+    for window in ben, phone:
+        window.app.member.observe_messages(lambda sender, _data: received.append(sender))
     await phone.until(lambda: bool(phone.app.member.people))
     ann.app.member.send_message(b"hello", person.id)
     await ann.until(lambda: received == [ann.app.member.me.id] * 2)
@@ -208,7 +208,7 @@ async def test_typing_a_known_name_asks_whether_it_is_the_same_person(
 ) -> None:
     phone = await add(devices)
     await phone.shows("known-person", "Ben")
-    assert [one.attributes["name"] for one in phone.page.tags("input")] == ["name"]
+    assert [field.attributes["name"] for field in phone.page.tags("input")] == ["name"]
     phone.page.submit(name="ben ")
     await confirm(phone)
     await phone.until(lambda: phone.app.member.me.id == ben.app.member.me.id)
@@ -274,12 +274,12 @@ async def test_owner_rights_stay_on_the_device_that_opened_the_owner_link(
 async def test_a_wrong_owner_link_neither_grants_nor_revokes_anything(
     devices: Devices, ann: Browser, ben: Browser, secret: str
 ) -> None:
-    for one in ann, ben:
-        Ownership(one.store).claim(secret)
-        await devices.reload(one)
+    for window in ann, ben:
+        Ownership(window.store).claim(secret)
+        await devices.reload(window)
     await ben.shows("owner-notice", "you are a guest")
     assert "guest" not in ann.page.text("owner-notice")
-    assert [(await sender(one)).split()[1] for one in (ann, ben)] == ["True", "False"]
+    assert [(await sender(window)).split()[1] for window in (ann, ben)] == ["True", "False"]
 
 
 async def test_an_app_that_uses_owners_shows_the_creator_the_owner_link_once(
@@ -366,20 +366,20 @@ async def test_a_new_link_keeps_the_people_and_revokes_the_other_owners(devices:
     ben = await add(devices)
     await choose_name(ben, "Ben")
     unnamed = await devices.add(as_owner=True)  # Its app never asks who it is.
-    before = [await sender(one) for one in (ann, unnamed, ben)]
-    assert [one.split()[1] for one in before] == ["True", "True", "False"]
+    before = [await sender(window) for window in (ann, unnamed, ben)]
+    assert [text.split()[1] for text in before] == ["True", "True", "False"]
     secret = ann.session.room.ownership.secret
     await ann.click("invite", "new-link", "make-link")
     await devices.restarts(ann)
     devices.key, devices.network = ann.key, ann.network
     phone = await add(devices)
     await pick(phone, "Ben")
-    for one in unnamed, ben:
-        await devices.open(one, ann.key)
-        await one.until(lambda one=one: one.page.screen == "running")  # type: ignore[misc]
+    for window in unnamed, ben:
+        await devices.open(window, ann.key)
+        await window.until(lambda device=one: device.page.screen == "running")  # type: ignore[misc]
     assert not await is_asked(ben)
     after = [before[0], before[1].replace("True", "False"), before[2], before[2]]
-    assert [await sender(one) for one in (ann, unnamed, ben, phone)] == after
+    assert [await sender(window) for window in (ann, unnamed, ben, phone)] == after
     assert ann.session.room.ownership.secret != secret
 
 

@@ -276,8 +276,8 @@ async def test_a_paused_list_continues_on_the_server_and_the_others_add_what_the
     ann, bob, cat = await meet(devices, 3, target_size=3)
     await devices.close(ann)
     await bob.app.member.propose(Add(2))
-    for one in bob, cat:
-        await devices.close(one)
+    for window in bob, cat:
+        await devices.close(window)
     await devices.reload(ann)
     await ann.click("kept-link")
     assert ann.page.is_shown("without-the-others")

@@ -46,7 +46,7 @@ async def test_the_shell_leaves_the_class_names_of_todomvc_to_the_app(window: Br
     # An app's script or test finds its own elements by them.
     names = {"main", "footer", "header", "filters", "toggle", "edit", "view", "info", "destroy"}
     await window.click("invite", "own-person")
-    classes = [str(one.attributes.get("class")) for _, one in window.page._all(hidden=True)]
+    classes = [str(element.attributes.get("class")) for _, element in window.page._all(hidden=True)]
     classes += re.findall(r'class="(.*?)"', static_part("page.html").decode())
     assert names.isdisjoint(" ".join(classes).split())
 

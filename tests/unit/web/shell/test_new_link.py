@@ -44,9 +44,9 @@ async def test_only_the_founder_gets_the_new_link_and_the_others_read_why(
     assert ann.app.member.me.id == founder.id
     assert ann.key != eve.key
     assert durability_of(ann.key) is durability
-    for one in bob, eve:
-        await one.shows("old-link", f"{founder.name} made a new link")
-        assert not one.page.is_shown("open-new-link")
+    for window in bob, eve:
+        await window.shows("old-link", f"{founder.name} made a new link")
+        assert not window.page.is_shown("open-new-link")
     assert ann.key not in str([eve.area.items, eve.session.node.admin.metadata])
 
     bob.app.member.propose(Add(2))
@@ -55,8 +55,8 @@ async def test_only_the_founder_gets_the_new_link_and_the_others_read_why(
     await bob.until(lambda: bob.page.is_shown("left-behind"))
     bob.page.click("add-left-behind")
     await devices.restarts(bob)
-    for one in ann, bob:
-        await has_total(one, 10)
+    for window in ann, bob:
+        await has_total(window, 10)
     assert eve.app.member.state.total == 7
 
     await devices.open(ann, devices.key)  # The old copy is still there.
@@ -85,13 +85,13 @@ async def test_a_list_made_without_the_old_key_is_offered_nothing(
     devices.key, devices.network = new_key(), MemoryNetwork()
     eve = await devices.add(bootstrap=True)
     await eve.session.node.admin.set_metadata({EARLIER: seen[claim]})
-    for one in ann, bob:
-        await devices.open(one, eve.key)
-        await has_total(one, 0)
-        await one.session.rotation._tasks["adopt"]
-        one.page.flush()
-        assert not any(map(one.page.is_shown, ("left-behind", "old-version")))
-        assert not one.app.member.is_owner
+    for window in ann, bob:
+        await devices.open(window, eve.key)
+        await has_total(window, 0)
+        await window.session.rotation._tasks["adopt"]
+        window.page.flush()
+        assert not any(map(window.page.is_shown, ("left-behind", "old-version")))
+        assert not window.app.member.is_owner
 
 
 async def test_a_key_with_the_name_of_another_does_not_open_its_journal(
@@ -310,9 +310,9 @@ async def test_without_keepers_latecomers_read_that_there_is_or_may_be_a_new_lin
 
     await devices.reload(eve)  # She knows of it, and cannot lead.
     newcomer = await devices.add()
-    for one in away, newcomer:
-        await one.shows("old-link", "Somebody made a new link")
-        assert not one.page.is_shown("paused")
+    for window in away, newcomer:
+        await window.shows("old-link", "Somebody made a new link")
+        assert not window.page.is_shown("paused")
 
 
 async def test_changing_the_kind_asks_first_even_if_the_partner_has_long_been_away(

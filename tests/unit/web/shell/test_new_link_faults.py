@@ -66,7 +66,7 @@ async def test_a_browser_that_is_killed_at_any_moment_of_a_new_link_continues(
     if loses_local_storage:
         disks = [disk._replace(items=disks[0].items) for disk in disks]
     keys = []
-    for disk in (one for n, one in enumerate(disks) if one not in disks[:n]):
+    for disk in (disk for n, disk in enumerate(disks) if disk not in disks[:n]):
         await kill(devices, ann, disk)
         await devices.open(ann, devices.key)
         ann.app.member.propose(Add(1))
@@ -238,7 +238,7 @@ async def test_a_device_that_has_lost_its_own_closure_can_continue(devices: Devi
         await ann.until(devices.tasks[ann].done)
     await bob.shows("old-link", "Ask for it.")
     (backup,) = (name for name in disks[0].databases if name.endswith(BACKUP))
-    flushed = next(one for one in disks if one.databases[backup] != disks[0].databases[backup])
+    flushed = next(disk for disk in disks if disk.databases[backup] != disks[0].databases[backup])
     await kill(devices, ann, flushed)
     await devices.reload(ann)
     await ann.until(lambda: bool(ann.app.member.status.recovery.log_summaries))
@@ -283,8 +283,8 @@ async def test_no_link_is_made_later_if_the_recovery_failed(devices: Devices) ->
         await bob.click("make-link")
         with pytest.raises(StorageFailed):
             await devices.tasks.pop(bob)
-    for one in ann, bob:
-        await devices.reload(one)
+    for window in ann, bob:
+        await devices.reload(window)
     await settle(bob)
     assert not bob.app.member.status.closed
     assert not bob.page.is_shown("make-link")
@@ -375,7 +375,7 @@ async def test_a_full_browser_does_not_offer_a_deleted_old_version_again(
 
 async def test_submitted_text_stays_under_the_old_link_until_it_fits(devices: Devices) -> None:
     bob, key = await miss_the_new_link(devices)
-    old, new = (f"raft-web-submitted/counter/{one}/1" for one in (devices.key, key))
+    old, new = (f"raft-web-submitted/counter/{cluster_key}/1" for cluster_key in (devices.key, key))
     bob.area.setItem(old, text := '{"title": "milk"}')
     await devices.open(bob, key)
     await bob.shows("old-version", "kept its earlier version")

@@ -157,7 +157,7 @@ async def send_snapshot(
     victim = await devices.add()
     await victim.app.member.propose(Add(7))
     await victim.until(lambda: victim.app.member.state.total == 7)
-    node, pair = leader.session.node, [one.session.node.node_id for one in (leader, victim)]
+    node, pair = leader.session.node, [window.session.node.node_id for window in (leader, victim)]
     devices.network.disconnect(*pair)
     snapshot = node._machine.snapshot
 

@@ -113,7 +113,7 @@ def test_a_paused_list_offers_a_way_to_continue(
 
 def test_a_replaced_link_comes_first_and_names_a_way_out() -> None:
     screen = decide(Facts(make_status(error="full"), "list", replacement="closed", local_space=0))
-    assert [one.name for one in screen.banners] == ["old-link", "problem", "storage-warning"]
+    assert [banner.name for banner in screen.banners] == ["old-link", "problem", "storage-warning"]
     assert "Save as a file" in screen.error
 
 
@@ -130,7 +130,7 @@ def test_a_replaced_link_comes_first_and_names_a_way_out() -> None:
 def test_a_recovering_member_and_its_leader_say_so(changes: dict[str, Any], who: list[str]) -> None:
     during, after = make_status(recovering_members=("b",), **changes), make_status(**changes)
     banners = decide(Facts(during, "list")).banners
-    assert [one.text.split()[0] for one in banners if one.name == "catching-up"] == who
+    assert [banner.text.split()[0] for banner in banners if banner.name == "catching-up"] == who
     assert [*recovery_notes(during, during)] == []
     assert [note.split()[0] for note in recovery_notes(during, after)] == who
 
@@ -166,10 +166,10 @@ def test_a_quota_that_is_almost_used_up_is_a_warning(usage: int, quota: int, war
 @pytest.mark.parametrize(
     "changes",
     [
-        *({"replacement": one, "has_pending": True} for one in ("moved", "closed")),
+        *({"replacement": replacement, "has_pending": True} for replacement in ("moved", "closed")),
         *(
-            {"is_outdated": True, "lacks_release": True, "update": one}
-            for one in ("stale", "failed")
+            {"is_outdated": True, "lacks_release": True, "update": update}
+            for update in ("stale", "failed")
         ),
         {"is_outdated": True},
         {"has_left_behind": True, "has_old_version": True},

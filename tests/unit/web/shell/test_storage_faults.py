@@ -107,8 +107,8 @@ async def test_a_kept_list_shows_after_a_kill_what_it_showed_before(devices: Dev
     await ann.app.member.propose(Add(1))
     await asyncio.sleep(0.01)
     await kill(devices, ann, disk_of(ann))
-    for one in others:
-        await devices.close(one)
+    for other in others:
+        await devices.close(other)
     await devices.reload(ann)
     assert ann.app.member.state.total == 8
 
@@ -188,7 +188,7 @@ async def test_a_browser_that_is_killed_while_it_rejoins_has_its_journal_or_its_
         await devices.close(await switch(devices, ann, 1))
         await ann.until(devices.tasks[ann].done)
     disks = [disk._replace(items=disks[0].items) for disk in disks]
-    for disk in (one for n, one in enumerate(disks) if one not in disks[:n]):
+    for disk in (disk for n, disk in enumerate(disks) if disk not in disks[:n]):
         await kill(devices, ann, disk)
         await devices.reload(ann)
         if ann.page.is_shown("old-version"):
@@ -297,7 +297,7 @@ async def test_a_version_that_an_earlier_page_has_stored_is_offered(
     ann.area.setItem(f"{ann.store.item_key(OLD_VERSIONS)}000001/{label}", file)
     await devices.reload(ann)
     assert offered(ann) == 99
-    assert [one.source for one in ann.session.earlier_versions.set_aside()] == [source]
+    assert [version.source for version in ann.session.earlier_versions.set_aside()] == [source]
 
 
 async def test_what_is_missing_is_added_once_even_if_two_people_add_it(devices: Devices) -> None:
@@ -445,7 +445,7 @@ async def test_a_clone_that_is_killed_at_any_moment_keeps_its_state(
         ann.session.node._started().on_superseded()
         await ann.until(devices.tasks[ann].done)
     disks = [disk._replace(items=disks[0].items) for disk in disks]
-    for disk in (one for n, one in enumerate(disks) if one not in disks[:n]):
+    for disk in (disk for n, disk in enumerate(disks) if disk not in disks[:n]):
         await kill(devices, ann, disk)
         await devices.reload(ann)
         if devices.tasks[ann].done():

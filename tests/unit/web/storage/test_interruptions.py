@@ -36,7 +36,7 @@ def records(store: ClusterStore) -> list[bytes]:
 
 
 async def listed(store: ClusterStore) -> set[str]:
-    return {one.name for one in await stored_clusters(store.area, store.browser, store.app)}
+    return {cluster.name for cluster in await stored_clusters(store.area, store.browser, store.app)}
 
 
 async def test_a_flush_is_restored_even_if_the_clock_was_set_back(

@@ -95,13 +95,13 @@ async def test_clusters_are_sorted_by_last_use_and_those_without_a_bookmark_are_
     unmarked = await storages.write("todo", new_key(Durability.DISK))
     first = await storages.write("todo", KEY, used=1000.0)
     last = await storages.write("todo", OTHER, used=2000.0)
-    assert [one.name for one in await storages.clusters()] == [last, first, unmarked]
+    assert [cluster.name for cluster in await storages.clusters()] == [last, first, unmarked]
 
 
 async def test_votes_without_a_journal_are_listed_and_can_be_cleared(storages: Browser) -> None:
     cluster = await storages.write("todo", KEY)
     storages.area.clear()
-    assert [one.name for one in await storages.clusters()] == [cluster]
+    assert [cluster.name for cluster in await storages.clusters()] == [cluster]
     await storages.clear(cluster)
     assert await storages.clusters() == []
 
@@ -112,10 +112,10 @@ async def test_clearing_a_cluster_removes_nothing_else(storages: Browser) -> Non
     storages.area.setItem(f"raft-web/todo/{first}/view", "{}")  # as last_view.js does
     await storages.clear(first)
     assert not any(f"todo/{first}" in name for name in storages.area.items)
-    assert [one.name for one in await storages.clusters()] == [last]
+    assert [cluster.name for cluster in await storages.clusters()] == [last]
     await storages.clear(last)
     assert await storages.clusters() == []
-    assert [one.name for one in await storages.clusters("bench")] == [cluster_name(KEY)]
+    assert [cluster.name for cluster in await storages.clusters("bench")] == [cluster_name(KEY)]
     assert storages.area.getItem("other") == "data"
 
 

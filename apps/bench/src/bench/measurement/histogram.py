@@ -69,7 +69,7 @@ class Histogram:
         self.max = max(self.max, other.max)
         if other.count:
             self._buckets = [
-                one + more for one, more in zip(self._buckets, other._buckets, strict=True)
+                own + more for own, more in zip(self._buckets, other._buckets, strict=True)
             ]
 
     @property

@@ -32,15 +32,15 @@ class Members(NamedTuple):
         reports = self.reports
         known = {status.node_id, *status.voters, *status.configuration.outgoing, *status.learners}
         known.update(status.connected)
-        return sorted(known, key=lambda one: (reports[one].host if one in reports else "~", one))
+        return sorted(known, key=lambda member: (reports[member].host if member in reports else "~", member))
 
     def name(self, member: str) -> str:
         """Return the host name of a member's window, with its short id if that is ambiguous."""
         if (report := self.reports.get(member)) is None:
             return short(member)
         name = report.host.partition(".")[0].partition(":")[0] or short(member)
-        same = [one for one, other in self.reports.items() if other.host == report.host]
-        is_ambiguous = any(one != member and one in self.ids for one in same)
+        same = [peer for peer, other in self.reports.items() if other.host == report.host]
+        is_ambiguous = any(peer != member and peer in self.ids for peer in same)
         return f"{name} {short(member)}" if is_ambiguous else name
 
     def is_connected(self, member: str) -> bool:
@@ -155,7 +155,7 @@ def _cell(members: Members, sender: str, receiver: str) -> h.Element:
         return h.td(h.span("itself", class_="unseen"), class_="self")
     if sender not in members.reports or not members.is_connected(sender):
         return h.td("unknown", class_="state")
-    link = next((one for one in members.reports[sender].links if one.peer == receiver), None)
+    link = next((link for link in members.reports[sender].links if link.peer == receiver), None)
     if link is None:
         return h.td("no link", class_="state error")
     state = h.span(link.state, class_=["state", _LEVELS.get(link.state)])

@@ -21,12 +21,12 @@ def logs(world: World) -> h.Element:
     rows = [h.div(h.b(), map(h.span, columns), class_="row head", aria_hidden=True)]
     for member, log in all_logs.items():
         commit_index = world.commit_index(member)
-        entries = [one for one in log if one.index >= first]
-        cells = [_cell(one, committed=one.index <= commit_index) for one in entries]
+        entries = [entry for entry in log if entry.index >= first]
+        cells = [_cell(entry, committed=entry.index <= commit_index) for entry in entries]
         spoken = ", ".join(
-            f"{content(one)} of term {one.term}"
-            f"{'' if one.index <= commit_index else ' (not committed)'}"
-            for one in entries
+            f"{content(entry)} of term {entry.term}"
+            f"{'' if entry.index <= commit_index else ' (not committed)'}"
+            for entry in entries
         )
         state = " stopped" if world.raft(member) is None else ""
         label = f"Log of {name(member)}{state}: {spoken or 'empty'}"

@@ -36,7 +36,7 @@ button = partial(h.button, type="button")
 
 def layout(controls: Controls) -> Callable[[], h.Child]:
     """Render the panels, and return a view that redraws only the circle between them."""
-    story = [_event(controls, one.text, one.source) for _, one in reversed(controls.story)]
+    story = [_event(controls, event.text, event.source) for _, event in reversed(controls.story)]
     # A screen reader could not keep up with a history that plays.
     now = h.p(story[:1], id="now", aria_live="off" if controls.playing else "polite")
     below = h.div(now, _playback(controls), _legend(), key="below")

@@ -51,7 +51,7 @@ def has(member: NodeId, value: str) -> Condition:
 
 def lacks(members: str, value: str) -> Condition:
     """Wait until none of these running members has a value in its log."""
-    return lambda world: not any(has(one, value)(world) for one in members)
+    return lambda world: not any(has(member, value)(world) for member in members)
 
 
 def applied(member: NodeId, value: str) -> Condition:

@@ -72,7 +72,7 @@ class Course:
     @property
     def place(self) -> tuple[int, int]:
         """The number of this moment among those with a text, from 1, and how many there are."""
-        texts = [one for one in self.lesson.moments if one.text]
+        texts = [moment for moment in self.lesson.moments if moment.text]
         return texts.index(self.moment) + 1, len(texts)
 
     @property
@@ -111,7 +111,7 @@ class Course:
         first = next(i for i, moment in enumerate(self.lesson.moments) if moment.text)
         count = max(count, self._reached[first][0])
         self.history.rewind(count)
-        self._reached = [one for one in self._reached if one[0] <= count]
+        self._reached = [moment for moment in self._reached if moment[0] <= count]
         last = self.lesson.moments[len(self._reached) - 1]
         self.waiting = bool(last.text) and self._reached[-1][0] == count
 
@@ -122,4 +122,4 @@ _ORDER: Final = (Role.LEADER, Role.CANDIDATE, Role.PRE_CANDIDATE, Role.FOLLOWER)
 def _find_first(world: World) -> NodeId:
     """Return the leader of the newest term, or else the member closest to becoming it."""
     running = world.running()
-    return min(running, key=lambda one: (_ORDER.index(running[one].role), -running[one].term))
+    return min(running, key=lambda member: (_ORDER.index(running[member].role), -running[member].term))

@@ -40,7 +40,7 @@ class Timed(Struct, frozen=True):
 
 def write_actions(actions: list[Timed]) -> str:
     """Write actions as a part of a URL, such as "12000stop1.30000start1"."""
-    return ".".join(f"{one.tick}{one.action.kind}{one.action.target}" for one in actions)
+    return ".".join(f"{action.tick}{action.action.kind}{action.action.target}" for action in actions)
 
 
 def read_actions(text: str) -> list[Timed]:
@@ -50,4 +50,4 @@ def read_actions(text: str) -> list[Timed]:
         match = _ACTION.fullmatch(part)
         if match is not None and match[2] in get_args(Kind):
             found.append(Timed(int(match[1]), Action(match[2], match[3])))  # type: ignore[arg-type]
-    return sorted(found, key=lambda one: one.tick)
+    return sorted(found, key=lambda action: action.tick)

@@ -80,7 +80,7 @@ class Network:
 
     def take(self, now: float) -> Flight:
         """Remove the first message that has arrived, or was lost, by `now`."""
-        flight = min(self.flights, key=lambda one: (one.ends, one.number))
+        flight = min(self.flights, key=lambda packet: (packet.ends, packet.number))
         assert flight.ends <= now  # noqa: S101  (the caller knows the time of the next message)
         self.flights.remove(flight)
         return flight

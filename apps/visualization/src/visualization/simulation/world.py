@@ -154,7 +154,7 @@ class World:
 
     def next_time(self) -> float:
         """Return when something happens next, if nobody does anything."""
-        return min(self.network.next_time(), *(one.deadline for one in self._members.values()))
+        return min(self.network.next_time(), *(member.deadline for member in self._members.values()))
 
     def run(self, until: float) -> Event | None:
         """Let time pass up to the next event, or to `until` if there is none before."""
@@ -165,7 +165,7 @@ class World:
         self.now = max(self.now, at)
         if self.network.next_time() <= at:
             return self._receive(self.network.take(self.now))
-        name = min(self._members, key=lambda one: (self._members[one].deadline, one))
+        name = min(self._members, key=lambda member: (self._members[member].deadline, member))
         return self._step(name, None)
 
     def _receive(self, flight: Flight) -> Event:

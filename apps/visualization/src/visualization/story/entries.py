@@ -36,11 +36,11 @@ def on_append(event: MemberStep, sender: NodeId, message: AppendEntries) -> Iter
         text = f"{me} refuses: its log does not match {leader}'s at entry {message.prev_log_index}."
         yield Happening(f"{text} {leader} will go back to where they match.", f"{_FOLLOWER}:refuse")
         return
-    removed = [one for one in before.log if one not in after.log]
+    removed = [item for item in before.log if item not in after.log]
     if removed:
         text = f"{me} removes {_listed(removed)}, never committed, where {leader} has others."
         yield Happening(text, f"{_FOLLOWER}:_merge")
-    added = [one for one in after.log if one not in before.log]
+    added = [item for item in after.log if item not in before.log]
     if added:
         yield Happening(f"{me} adds {_listed(added)}.", source, major=False)
     if after.commit_index > before.commit_index:
@@ -63,7 +63,7 @@ def on_reply(
     if after.role is not Role.LEADER:
         return
     if after.commit_index > before.commit_index:
-        new = [one for one in after.log if before.commit_index < one.index <= after.commit_index]
+        new = [item for item in after.log if before.commit_index < item.index <= after.commit_index]
         text = f"{names(_holders(raft, after.commit_index))} have {_listed(new)}: a majority. "
         yield Happening(f"{text}{me} commits.", source)
         return
@@ -97,4 +97,4 @@ def _holders(raft: Raft, index: int) -> list[NodeId]:
 
 
 def _listed(entries: list[Entry]) -> str:
-    return " and ".join(entry(one) for one in entries)
+    return " and ".join(entry(item) for item in entries)

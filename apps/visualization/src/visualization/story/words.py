@@ -115,5 +115,5 @@ def _describe_entries(message: AppendEntries) -> str:
     if not message.entries:
         return f"I lead term {message.term}. {committed}"
     before = f"after entry {message.prev_log_index} of term {message.prev_log_term}"
-    listed = ", ".join(f"{entry(one)} of term {one.term}" for one in message.entries)
+    listed = ", ".join(f"{entry(item)} of term {item.term}" for item in message.entries)
     return f"Add {before}: {listed}. {committed}"

@@ -96,7 +96,7 @@ class _Root(click.Group):
     def format_commands(self, _ctx: click.Context, formatter: click.HelpFormatter) -> None:
         for heading, group in GROUPS.items():
             with formatter.section(heading):
-                formatter.write_dl([(name, one.short_help or "") for name, one in group.items()])
+                formatter.write_dl([(name, command.short_help or "") for name, command in group.items()])
 
 
 @click.group(cls=_Root, commands=COMMANDS, context_settings={"help_option_names": ["-h", "--help"]})

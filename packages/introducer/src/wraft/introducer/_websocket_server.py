@@ -172,7 +172,7 @@ class Server:
         name, _, port = host.rpartition(":")
         is_local = name in _LOOPBACK or name.endswith(".localhost")
         sockets = self._listener.sockets if self._listener else ()
-        is_own_port = any(port == str(one.getsockname()[1]) for one in sockets)
+        is_own_port = any(port == str(listening.getsockname()[1]) for listening in sockets)
         # A container or a tunnel may forward another port to a development server.
         return is_local and (is_own_port or self._settings.is_local)
 

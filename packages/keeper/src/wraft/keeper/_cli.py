@@ -53,7 +53,7 @@ def delete(location: str, ids: Sequence[str]) -> int:
     database = _open(location)
     rows = database.execute("SELECT proof, room FROM keeper_copies")
     rooms = {keeper_id_of(secret): room for secret, room in rows}
-    if unknown := [one for one in ids if one not in rooms]:
+    if unknown := [room_id for room_id in ids if room_id not in rooms]:
         print(f"wraft keeper: there is no copy {unknown[0]}. Nothing was deleted", file=sys.stderr)
         return 1
     limits = Limits(copy_bytes=0, total_bytes=0, address_copies=0, days=0, room_members=0)

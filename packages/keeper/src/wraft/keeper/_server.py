@@ -435,7 +435,7 @@ class KeeperServer:
         room.keeper_id = outcome.keeper_id
         room.is_closed = outcome.is_closed
         room.term = outcome.term
-        receivers = [one for one in room.members.values() if one.is_greeted] if is_other else []
+        receivers = [member for member in room.members.values() if member.is_greeted] if is_other else []
         if asker is not None and not asker.is_closed and asker not in receivers:
             receivers.append(asker)
         if not receivers:
@@ -459,7 +459,7 @@ class KeeperServer:
     def _send_peers(self, room: _Room) -> None:
         greeted = [member for member in room.members.values() if member.is_greeted]
         for receiver in greeted:
-            others = {one.member: one.number for one in greeted if one is not receiver}
+            others = {other.member: other.number for other in greeted if other is not receiver}
             receiver.socket.send(encode_frame(frames.Peers(others)))
 
     def _refuse(

@@ -32,16 +32,16 @@ class Sources:
         self.module, self.root = module, root
         parts = module.split(".")
         names = (".".join(parts[: end + 1]) for end in range(len(parts)))
-        package = next((one for one in names if any(self._path(one).glob("__init__.py*"))), None)
+        package = next((name for name in names if any(self._path(name).glob("__init__.py*"))), None)
         self.home = package or module
         """The outermost package that is not a namespace package, or else the single module."""
         self.folder = self._path(package) if package else self._path(module).parent
         self.known: set[str] = set()
         """Other modules that count as the author's even if they are installed."""
-        self._all_roots = [root, *(Path(one).absolute() for one in sys.path)]
+        self._all_roots = [root, *(Path(entry).absolute() for entry in sys.path)]
         self._own_roots: list[Path] = []
         if not _is_installed(root):
-            self._own_roots = [one for one in self._all_roots if not _is_installed(one)]
+            self._own_roots = [root for root in self._all_roots if not _is_installed(root)]
         self._imported: dict[Path, bytes] = {}
 
     def file_of(self, module: str) -> Path | None:
@@ -131,7 +131,7 @@ def _is_remembered(module: ModuleType) -> bool:
 def _is_file(path: Path) -> bool:
     """Compare the case on every file system, so that the class `Item` is not `item.py`."""
     named = path.parent if path.stem == "__init__" else path
-    return path.is_file() and any(one.name == named.name for one in named.parent.iterdir())
+    return path.is_file() and any(path.name == named.name for path in named.parent.iterdir())
 
 
 def original_module(name: str) -> str | None:

@@ -327,8 +327,8 @@ class _CheckedMachine(StateMachine):
         """Return how ``twin`` differs after applying the same entry."""
         if found := state_difference(self.state, twin.state):
             return found
-        for command, one, other in zip(commands, outcomes, others, strict=True):
-            result, another = (_result(self, outcome, command) for outcome in (one, other))
+        for command, first, other in zip(commands, outcomes, others, strict=True):
+            result, another = (_result(self, outcome, command) for outcome in (first, other))
             if found := difference(result, another, "the result"):
                 return found
         return difference(_timers(self), _timers(twin), "the timers")

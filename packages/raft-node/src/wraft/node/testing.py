@@ -189,7 +189,7 @@ class LocalCluster(Generic[S_co]):
         await self._keeper_parts[number].keep(self[number].admin, timeout=self.timeout)
         await self.wait_for(
             lambda: all(
-                one.keepers and one.configuration.settled for one in self._statuses().values()
+                status.keepers and status.configuration.settled for status in self._statuses().values()
             ),
             "a kept cluster",
         )
@@ -213,7 +213,7 @@ class LocalCluster(Generic[S_co]):
     @property
     def addresses(self) -> tuple[str, ...]:
         """The TCP addresses of the running members, for a `Client`. Empty with WebRTC."""
-        return tuple(self._addresses[one] for one in self.running if one in self._addresses)
+        return tuple(self._addresses[number] for number in self.running if number in self._addresses)
 
     @property
     def keepers(self) -> tuple[str, ...]:
@@ -417,7 +417,7 @@ class LocalCluster(Generic[S_co]):
         leader = self.leader.status()
         if leader.keepers:
             progress = (leader.peers.progress.get(keeper) for keeper in leader.keepers)
-            answered = sum(one is not None and one.match_index > 0 for one in progress)
+            answered = sum(peer is not None and peer.match_index > 0 for peer in progress)
             return 2 * answered > len(leader.keepers)
         followers = [
             status

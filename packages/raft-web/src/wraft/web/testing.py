@@ -149,7 +149,7 @@ class Window(Generic[T]):
     def press(self, label: str, key: str, *, near: str = "") -> None:
         """Press a key in an element. "Enter" submits its form, unless `on_key` handles it."""
         path = self._usable(label, near)
-        takers = tuple(one for one in path if key in one.handlers.get("key", ()))
+        takers = tuple(element for element in path if key in element.handlers.get("key", ()))
         self._fire(takers, "key", key)
         if key == "Enter" and not takers:
             self._submit(path)
@@ -197,7 +197,7 @@ class Window(Generic[T]):
         found = [path for path in found if id(path[0]) not in around]
         if near:
             steps = [
-                next((step for step, one in enumerate(path) if near in _text(one)), None)
+                next((step for step, element in enumerate(path) if near in _text(element)), None)
                 for path in found
             ]
             fewest = min((step for step in steps if step is not None), default=-1)
@@ -212,7 +212,7 @@ class Window(Generic[T]):
 
     def _usable(self, label: str, near: str, *, fields: bool = False) -> _Path:
         path = self._find(label, near, fields=fields)
-        if any(one.attributes.get("disabled") for one in path):
+        if any(element.attributes.get("disabled") for element in path):
             raise LookupError(f"{label!r} is disabled")
         return path
 
@@ -241,19 +241,19 @@ class Window(Generic[T]):
         for kind in ("input", "change"):
             self._fire(path, kind, _value(path[0], content))
         shows_the_view = path[0].attributes.keys() & {"value", "checked"}
-        if shows_the_view and any(one.handlers.keys() & {"input", "change"} for one in path):
+        if shows_the_view and any(element.handlers.keys() & {"input", "change"} for element in path):
             del self._typed[_identity(path)]
 
     def _submit(self, path: _Path) -> None:
-        place = next((place for place, one in enumerate(path) if one.tag == "form"), None)
+        place = next((place for place, element in enumerate(path) if element.tag == "form"), None)
         if place is None:
             return
         order = {identity: number for number, identity in enumerate(self._typed, 1)}
         fields = [
-            one for one in _paths(path[place].children, path[place:]) if one[0].tag in _FIELDS
+            field_path for field_path in _paths(path[place].children, path[place:]) if field_path[0].tag in _FIELDS
         ]
         values: dict[str | float, Any] = {}
-        for field in sorted(fields, key=lambda one: order.get(_identity(one), 0)):
+        for field in sorted(fields, key=lambda element: order.get(_identity(element), 0)):
             attributes = field[0].attributes
             content = self._content(field)
             is_radio = attributes.get("type") == "radio"
@@ -345,16 +345,16 @@ def _label(path: _Path) -> str:
         return str(attributes["aria-label"])
     if element.tag not in _FIELDS:
         return _text(element)
-    labels = [one for one in path if one.tag == "label"]
+    labels = [element for element in path if element.tag == "label"]
     if "id" in attributes:
-        elements = (one[0] for one in _paths(path[-1], ()))
-        labels += [one for one in elements if one.attributes.get("for") == attributes["id"]]
+        elements = (inner[0] for inner in _paths(path[-1], ()))
+        labels += [element for element in elements if element.attributes.get("for") == attributes["id"]]
     return _text(labels[0], without=_FIELDS) if labels else str(attributes.get("placeholder", ""))
 
 
 def _identity(path: _Path) -> str:
     """Return a string that identifies a field across redraws."""
-    return repr([_label(path), *(one.key for one in path)])
+    return repr([_label(path), *(element.key for element in path)])
 
 
 def _is_control(element: Element) -> bool:
@@ -471,7 +471,7 @@ class _Room:
     @property
     def people(self) -> list[Person]:
         others = {room.me.id: room.me for room in self._others() if room.me.id != self.me.id}
-        return sorted(others.values(), key=lambda one: one.name.casefold())
+        return sorted(others.values(), key=lambda person: person.name.casefold())
 
     def propose(self, command: Any) -> Awaitable[Any]:
         self._visit.replica.machine.codec.encode_command(command)  # Validate it even while offline.
@@ -492,7 +492,7 @@ class _Room:
                 self.discard(change)
 
     def discard(self, change: object) -> None:
-        self.changes = tuple(one for one in self.changes if one is not change)
+        self.changes = tuple(other for other in self.changes if other is not change)
 
     def link(self, route: str) -> str:
         return format_fragment("key", route)

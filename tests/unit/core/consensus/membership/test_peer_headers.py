@@ -18,7 +18,7 @@ def test_clusters_recovered_from_two_survivors_are_separate() -> None:
 def test_a_leader_adds_no_member_of_another_cluster() -> None:
     member = single_voter(cluster="c1")
     member.step(HeaderReceived("b", Header("c2")), HeaderReceived("c", Header("")))
-    assert [members_of(one) for one in appended(connect(member, "bc"))] == [of("a", "c")]
+    assert [members_of(entry) for entry in appended(connect(member, "bc"))] == [of("a", "c")]
     assert not may_join(member.raft, "b", own_header(member.raft))
 
 
@@ -26,7 +26,7 @@ def test_a_leader_drops_a_learner_that_turns_out_to_be_of_another_cluster() -> N
     member = single_voter("bc", cluster="c1")
     member.accept("b")
     out = member.step(HeaderReceived("b", Header("c2")), after=HEARTBEAT)
-    assert [members_of(one) for one in appended(out)] == [of("a", "c")]
+    assert [members_of(entry) for entry in appended(out)] == [of("a", "c")]
 
 
 def test_a_new_member_is_in_the_cluster_of_its_leader() -> None:

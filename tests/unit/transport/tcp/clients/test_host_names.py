@@ -26,7 +26,7 @@ async def members(
 
     def getaddrinfo(host: str, *more: Any, **options: Any) -> list[Any]:
         hosts = HOSTS if host == "db.example" else [host]
-        return [found for one in hosts for found in resolve(one, *more, **options)]
+        return [found for host in hosts for found in resolve(host, *more, **options)]
 
     monkeypatch.setattr(socket, "getaddrinfo", getaddrinfo)
     with socket.create_server((HOSTS[0], 0)) as frozen:

@@ -70,7 +70,7 @@ def test_who_poses_as_the_cluster_with_its_log_does_not_get_the_token() -> None:
             thief.client_key = guess
             frames.append(encode_hello(thief, NAME, *own))
     admission = Admission(Verdict.ACCEPTED, VERIFIER)
-    verdicts = {Claim(one, *reversed(own)).answer(admission, NAME, {})[0] for one in frames}
+    verdicts = {Claim(frame, *reversed(own)).answer(admission, NAME, {})[0] for frame in frames}
     assert verdicts == {Verdict.UNKNOWN}
 
 

@@ -35,7 +35,7 @@ def expected(name: str, voters: Collection[str]) -> set[str]:
 
 
 def are_chosen(members: Collection[SimulatedMember], voters: Collection[str]) -> bool:
-    return all(one.peers == expected(one.member, voters) for one in members)
+    return all(member.peers == expected(member.member, voters) for member in members)
 
 
 def test_learners_are_connected_to_the_voters_only() -> None:

@@ -57,7 +57,7 @@ async def test_each_socket_opens_with_a_new_token() -> None:
     for _ in range(3):
         TokenSocket("wss://a.example/v1?room=0", owner, get_token, owner.open)
         await run_tasks()
-    assert [one.address for one in owner.opened] == [
+    assert [socket.address for socket in owner.opened] == [
         "wss://a.example/v1?room=0&token=a.b-c",
         "wss://a.example/v1?room=0&token=d%2Fe",
         "wss://a.example/v1?room=0",

@@ -101,8 +101,8 @@ class BrokerConnection:
         """Whether the room has a filter for this topic."""
         filters = () if self._room is None else self._room.subscriptions
         return any(
-            topic == one or (one.endswith("/+") and topic.rpartition("/")[0] == one[:-2])
-            for one in filters
+            topic == pattern or (pattern.endswith("/+") and topic.rpartition("/")[0] == pattern[:-2])
+            for pattern in filters
         )
 
     def arrive(self, message: Publish) -> None:

@@ -65,7 +65,7 @@ class Room:
 
     def messages(self) -> list[tuple[str, Message | None]]:
         published, self.published = self.published, []
-        return [(one.topic, decode(one.payload) if one.payload else None) for one in published]
+        return [(message.topic, decode(message.payload) if message.payload else None) for message in published]
 
 
 def enter() -> Room:

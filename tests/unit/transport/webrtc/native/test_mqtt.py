@@ -126,7 +126,7 @@ async def test_the_properties_of_a_strangers_message_are_never_parsed(
     address, will = parse_broker_address(broker.url), Publish("will", b"")
     async with (
         NativePlatform().connect(
-            address, will, lambda one: payloads.append(one.payload if one else b"")
+            address, will, lambda message: payloads.append(message.payload if message else b"")
         ) as member,
         aiomqtt.Client("127.0.0.1", broker.port, transport="websockets", protocol=version) as other,
     ):

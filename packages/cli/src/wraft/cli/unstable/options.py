@@ -71,7 +71,7 @@ class Command(click.Command):
     """Also accepts negative numbers as arguments, and several values after "--hosts HOST ..."."""
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        metavars = {name: one.metavar or "" for one in self.params for name in one.opts}
+        metavars = {name: parameter.metavar or "" for parameter in self.params for name in parameter.opts}
         words = list(takewhile(lambda word: word != "--", args))
         expanded: list[str] = []
         current = ""

@@ -66,9 +66,9 @@ class Codec:
         self.queries = queries_of(kind)
         methods = commands_of(kind).values()
         self._timer_only = {method.call_type for method in methods if method.timer_only}
-        classes = (getattr(one, "cls", None) for one in types_in(self.command_type))
+        classes = (getattr(part, "cls", None) for part in types_in(self.command_type))
         self._calls = {method.call_type for method in methods}
-        self._flat_commands = {one for one in classes if one and is_flat(one)}
+        self._flat_commands = {kind for kind in classes if kind and is_flat(kind)}
         self._checks_decimal = may_ignore_decimal_settings(kind, self.command_type)
         if self._checks_decimal:
             check_decimal_settings(kind, *(method.decimal_context for method in methods))
@@ -116,8 +116,8 @@ class Codec:
             and name == kind.__name__
         ):
             parts = [
-                (getattr(command, one, None), getattr(decoded, one), f"{name}.{one}", hint)
-                for one, hint in decoded.__command__.parameter_types.items()
+                (getattr(command, parameter, None), getattr(decoded, parameter), f"{name}.{parameter}", hint)
+                for parameter, hint in decoded.__command__.parameter_types.items()
             ]
         for given, arrived, where, hint in parts:
             if change := _change_in_transit(given, arrived, where, hint):

@@ -63,7 +63,7 @@ def _apply_to_fields(
         for name in others:
             del vars(state)[name]
     # A cached property is just dropped, because the next command may invalidate it.
-    others = [one for one in others if not hasattr(getattr(type(state), one, 0), "__get__")]
+    others = [other for other in others if not hasattr(getattr(type(state), other, 0), "__get__")]
     if others:
         raise AttributeError(
             f"{type(state).__name__}.{others[0]} is not a field, so it cannot be stored: declare "

@@ -183,7 +183,7 @@ class Method:
         if self._base is Call and parameters and _is_context(parameters[0], function):
             self.context_name = parameters.pop(0).name
         self._signature = inspect.Signature(parameters)
-        self._ids = {one.name: n for n, one in enumerate(parameters) if one.default is NEW_ID}
+        self._ids = {parameter.name: n for n, parameter in enumerate(parameters) if parameter.default is NEW_ID}
         """The position of each parameter whose default is ``NEW_ID``."""
         self._positional = [p.name for p in parameters if p.kind is not p.KEYWORD_ONLY]
         self._defaults = {p.name: p.default for p in parameters if p.default is not p.empty}
@@ -317,11 +317,11 @@ class Method:
         if inspect.iscoroutinefunction(self.function) or inspect.isgeneratorfunction(self.function):
             yield "must be a plain function, without async or yield"
         names = []
-        for one in self._signature.parameters.values():
-            if one.kind in (one.POSITIONAL_OR_KEYWORD, one.KEYWORD_ONLY):
-                names.append(one.name)
+        for parameter in self._signature.parameters.values():
+            if parameter.kind in (parameter.POSITIONAL_OR_KEYWORD, parameter.KEYWORD_ONLY):
+                names.append(parameter.name)
             else:
-                yield f"cannot take {one}: each argument is sent by its name. Take a list or a dict"
+                yield f"cannot take {parameter}: each argument is sent by its name. Take a list or a dict"
         try:
             hints = self._hints
         except NameError as error:

@@ -132,12 +132,12 @@ def _recreate(details: _Details, message: str) -> Refused:
     known = [Refused]
     for kind in known:
         # An `except` clause names this program's class, and never its copy in a release.
-        known += [one for one in kind.__subclasses__() if not original_module(one.__module__)]
+        known += [subclass for subclass in kind.__subclasses__() if not original_module(subclass.__module__)]
     # The module may be `__main__` here or there. Among equals, the newest class wins.
     named = (
         max(matches, key=partial(_preference, original_module(module) or module))
         for module, name in details.classes
-        if (matches := [one for one in reversed(known) if one.__qualname__ == name])
+        if (matches := [subclass for subclass in reversed(known) if subclass.__qualname__ == name])
     )
     kind = next(named, Refused)
     error = kind.__new__(kind, message)  # Its constructor may take any arguments.
@@ -168,7 +168,7 @@ def _raise_lost(name: str, error: Refused) -> None:
 def clear_locals(error: BaseException) -> None:
     """Drop the references that a traceback holds, which would look like those of the State."""
     errors = [error]
-    for one in errors:
-        clear_frames(one.__traceback__)
-        if one.__context__ is not None and one.__context__ not in errors:
-            errors.append(one.__context__)
+    for link in errors:
+        clear_frames(link.__traceback__)
+        if link.__context__ is not None and link.__context__ not in errors:
+            errors.append(link.__context__)

@@ -91,7 +91,7 @@ def _line_defining(name: str, lines: list[str]) -> int | None:
     """Return the offset of a name's last definition in the source of a class."""
     is_indented = lines[0][0].isspace()
     tree = ast.parse("if True:\n" * is_indented + "".join(lines))
-    classes = (one.body for one in ast.walk(tree) if isinstance(one, ast.ClassDef))
+    classes = (node.body for node in ast.walk(tree) if isinstance(node, ast.ClassDef))
     for node in reversed(next(classes, [])):
         match node:
             case (
@@ -174,7 +174,7 @@ def field_hints(record: type) -> dict[str, Any]:
 def classes_in(owner: type) -> dict[str, Any]:
     """Return what a class's annotations can name besides globals: it, and the classes within it."""
     nested = {name: value for name, value in vars(owner).items() if isinstance(value, type)}
-    parameters = {one.__name__: one for one in getattr(owner, "__type_params__", ())}
+    parameters = {parameter.__name__: parameter for parameter in getattr(owner, "__type_params__", ())}
     return {owner.__name__: owner, **nested, **parameters}
 
 
@@ -187,9 +187,9 @@ def _records_in(hint: Any) -> list[type]:
     """Return the classes with fields in an annotation, at any depth."""
     records: list[type] = []
     hints = [hint]
-    for one in hints:
-        hints += get_args(one)
-        kind = get_origin(one) or one
+    for annotation in hints:
+        hints += get_args(annotation)
+        kind = get_origin(annotation) or annotation
         if isinstance(kind, type) and kind not in records and _is_record(kind):
             records.append(kind)
             hints += field_hints(kind).values()

@@ -252,7 +252,7 @@ def _class_data(kind: type) -> list[tuple[type, str]]:
     """Find ``items = []`` in a class: it looks like a field, but all copies would share it."""
     records = msgspec.inspect.StructType, msgspec.inspect.DataclassType
     kinds = [kind, *(node.cls for node in types_in(kind) if isinstance(node, records))]
-    bases = dict.fromkeys(base for one in kinds for base in (get_origin(one) or one).__mro__)
+    bases = dict.fromkeys(base for kind in kinds for base in (get_origin(kind) or kind).__mro__)
     return [
         (base, name)
         for base in bases

@@ -291,7 +291,7 @@ class DurableQueue(Timed):
         if not is_waiting or not converter.are_unchanged_since(active, [command]):
             return converter.version
         # After a rollback, it must not overtake a command that the earlier program cannot read.
-        pending = (one.record.version for one in self.commands.values() if one.error is None)
+        pending = (command.record.version for command in self.commands.values() if command.error is None)
         return max([active, *pending])
 
     def _store_proposed_at(self, batch: Sequence[QueuedCommand]) -> bool:

@@ -46,7 +46,7 @@ def encode_backup(raft: RaftState, snapshot: bytes) -> bytes:
 
 def configuration_at(raft: RaftState, index: Index) -> Configuration:
     """Return the configuration that was in effect after this entry."""
-    return next(one for at, one in reversed(raft.configurations) if at <= index)
+    return next(configuration for at, configuration in reversed(raft.configurations) if at <= index)
 
 
 class _Fetch(Struct):

@@ -45,7 +45,7 @@ async def open_draft(
     if is_real and not _is_sole_member(restored, stored, config):
         raise wrong_mode("the stored data", is_draft=False)
     snapshot = restored.snapshot
-    later = [one for one in restored.entries if snapshot is None or one.index > snapshot.index]
+    later = [entry for entry in restored.entries if snapshot is None or entry.index > snapshot.index]
     if is_real:
         _require_same_code(snapshot, later, type(machine.state))
     _load(machine, None if snapshot is None else snapshot.data, later)

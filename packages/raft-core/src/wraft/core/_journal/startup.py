@@ -134,7 +134,7 @@ async def prepare_bootstrap(storage: Storage, node_id: NodeId, contents: Content
             cluster=token_hex(8),
             app=programs.releases.app,
             release=programs.releases.pinned,
-            metadata=tuple(sorted(one for one in contents.metadata.items() if one[0] != CLOSED)),
+            metadata=tuple(sorted(item for item in contents.metadata.items() if item[0] != CLOSED)),
         )
         await begin_with_snapshot(storage, node_id, first, machine.snapshot())
     finally:

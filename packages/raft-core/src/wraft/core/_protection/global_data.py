@@ -48,7 +48,7 @@ class GlobalData:
             for field in getattr(node, "fields", ()):
                 roots += field.default, field.default_factory
         self._small, self._large = self._find(roots)
-        self._contents = {id(one): _contents_of(one) for one in self._small + self._large}
+        self._contents = {id(value): _contents_of(value) for value in self._small + self._large}
 
     def __bool__(self) -> bool:
         return bool(self._contents or self._misses)
@@ -76,14 +76,14 @@ class GlobalData:
             if info.misses == misses or (max(info.currsize, len(old)) > SMALL and not with_large):
                 continue
             self._misses[function] = info.misses
-            earlier = {id(one): self._contents.pop(id(one)) for one in old}
-            small, large = self._find([one for one in held_by(function) if not callable(one)])
+            earlier = {id(value): self._contents.pop(id(value)) for value in old}
+            small, large = self._find([value for value in held_by(function) if not callable(value)])
             self._cached[function] = found = small + large
-            for one in found:
-                if id(one) not in earlier:
-                    earlier[id(one)] = _contents_of(one)
-                    new.append(one)
-                self._contents[id(one)] = earlier[id(one)]
+            for value in found:
+                if id(value) not in earlier:
+                    earlier[id(value)] = _contents_of(value)
+                    new.append(value)
+                self._contents[id(value)] = earlier[id(value)]
         return new
 
     def forget_cached(self, ids: set[int]) -> None:

@@ -132,7 +132,7 @@ class Mirror:
         is_custom = self._is_custom
         changed = name = type(state).__name__
         if not is_custom:
-            changed = ", ".join(f"{name}.{one}" for one in differing_fields(state, private, pace))
+            changed = ", ".join(f"{name}.{field}" for field in differing_fields(state, private, pace))
         if not changed or (is_custom and data is None):
             return False
         # Custom snapshots may differ for equal states, and so may values that cannot be encoded.

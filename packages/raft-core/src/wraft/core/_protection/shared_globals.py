@@ -174,12 +174,12 @@ class Sharing:
         is_custom = isinstance(state, SnapshotState)  # Its copies may share what it does not save.
         if self.error is None and (self._runs or not is_custom):
             held = _held_elsewhere(state, self._on_progress)
-            unknown = {id(one): name for name, one in held if one not in self._globals}
+            unknown = {id(value): name for name, value in held if value not in self._globals}
             if unknown and not is_custom:
                 self._require_separate(unknown, copies)
-            if known := [(name, one) for name, one in held if one in self._globals]:
+            if known := [(name, value) for name, value in held if value in self._globals]:
                 self._require_unchanged(known)
-                if not self._globals.are_always_counted(one for _, one in known):
+                if not self._globals.are_always_counted(value for _, value in known):
                     self._has_missed = True
                     self._report_row(f"{known[0][0]} holds")
                 for each in state, *copies:
@@ -190,9 +190,9 @@ class Sharing:
     def _require_separate(self, unknown: dict[int, str], copies: Sequence[State]) -> None:
         """Fail if a copy also holds one of these objects, each given as its id and its field."""
         for other in copies:
-            for _, one in _held_elsewhere(other, self._on_progress):
-                if id(one) in unknown and not is_hashable(one):
-                    self._fail(unknown[id(one)])
+            for _, value in _held_elsewhere(other, self._on_progress):
+                if id(value) in unknown and not is_hashable(value):
+                    self._fail(unknown[id(value)])
 
     def _is_sampled(self, command: type) -> bool:
         """Count large tables in a command's first runs, and then ever more rarely."""
@@ -212,7 +212,7 @@ class Sharing:
         places = _replace_newest(state, suspects)
         if cached or references.have_grown():
             held = [pair for pair in _held_elsewhere(state, self._on_progress) if pair[1] in data]
-            if found := suspects.intersection(id(one) for _, one in held):
+            if found := suspects.intersection(id(value) for _, value in held):
                 self._require_unchanged(pair for pair in held if id(pair[1]) not in found)
                 _warn(f"{command.__name__} stores a global, which is slow to find. {_REMEDY}")
                 places += _count_places(state, found, self._on_progress)
@@ -221,9 +221,9 @@ class Sharing:
         if not places:
             return False
         stored = set(places)
-        originals = references.select(stored) + [one for one in cached if id(one) in stored]
-        for one in filter(data.has_changed, data.with_parts(originals)):
-            data.restore(one)
+        originals = references.select(stored) + [value for value in cached if id(value) in stored]
+        for value in filter(data.has_changed, data.with_parts(originals)):
+            data.restore(value)
         data.forget_cached(stored.intersection(map(id, cached)))
         self._storing.setdefault(command, False)
         if not data.are_always_counted(originals):
@@ -234,10 +234,10 @@ class Sharing:
     def _overlap(self, places: Counter[int]) -> bool:
         """Whether two places held the same object. Ignores large tables, which members sample."""
         parts = Counter[int]()
-        for one in self._globals.objects(with_large=False):
-            if id(one) in places:
-                for part in self._globals.with_parts([one]):
-                    parts[id(part)] += places[id(one)]
+        for value in self._globals.objects(with_large=False):
+            if id(value) in places:
+                for part in self._globals.with_parts([value]):
+                    parts[id(part)] += places[id(value)]
         return any(count > 1 for count in parts.values())
 
     def _report_row(self, subject: str) -> None:
@@ -247,8 +247,8 @@ class Sharing:
         )
 
     def _require_unchanged(self, held: Iterable[tuple[str, object]]) -> None:
-        for name, one in held:
-            if self._globals.has_changed(one):
+        for name, value in held:
+            if self._globals.has_changed(value):
                 self._fail(name)
 
     def _fail(self, field: str) -> None:
@@ -319,11 +319,11 @@ def _held_elsewhere(state: Any, on_progress: Callable[[], None]) -> list[tuple[s
     title = type(state).__name__
     with long_step(on_progress) as pace:
         if isinstance(state, SnapshotState):
-            return [(title, one) for one in _search(gc.get_referents(state), pace)]
+            return [(title, value) for value in _search(gc.get_referents(state), pace)]
         return [
-            (f"{title}.{name}", one)
+            (f"{title}.{name}", value)
             for name in _nested_fields(state.__class__)
-            for one in _search([getattr(state, name, None)], pace)
+            for value in _search([getattr(state, name, None)], pace)
         ]
 
 
@@ -343,9 +343,9 @@ def _search(roots: list[Any], pace: Pace) -> Iterable[object]:
                 continue  # Immutable values may be shared.
             if max(map(sys.getrefcount, column)) > HELD_ONCE:
                 counts = list(map(sys.getrefcount, column))
-                shared = {id(one): one for one in compress(column, map(HELD_ONCE.__lt__, counts))}
+                shared = {id(value): value for value in compress(column, map(HELD_ONCE.__lt__, counts))}
                 column = list(compress(column, map(HELD_ONCE.__ge__, counts)))
-                column += [one for key, one in shared.items() if key not in found]  # Ends cycles.
+                column += [value for key, value in shared.items() if key not in found]  # Ends cycles.
                 found |= shared
             todo += _columns_in(kind, column)
     return found.values()

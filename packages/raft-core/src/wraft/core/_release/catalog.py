@@ -85,7 +85,7 @@ class Releases:
         sources = None if original_module(kind.__module__) else sources_of(kind)
         if sources:
             copies = copies_in(sources.folder / RELEASES, sources.home)
-            self.copies = {one: copy for one, copy in copies.items() if copy.app == self.app}
+            self.copies = {candidate: copy for candidate, copy in copies.items() if copy.app == self.app}
             if self.copies:
                 sources.known.update(_modules_in(self.copies[next(reversed(self.copies))]))
             self.code = extract(sources, kind.__qualname__)
@@ -100,7 +100,7 @@ class Releases:
         self.usable: tuple[Release, ...] = (self.own,) if self.own else ()
         """What this program can run. Only released code can take over from earlier releases."""
         if self.own in self.all:
-            self.usable = (*(one for one in self.all if one.number < self.number), *self.usable)
+            self.usable = (*(candidate for candidate in self.all if candidate.number < self.number), *self.usable)
 
     @property
     def is_released(self) -> bool:
@@ -128,8 +128,8 @@ class Releases:
 
         Code that ran without its folder took itself for release 1, but may have a higher number.
         """
-        same = (one for one in self.all if one.hash == release.hash)
-        return next((one for one in same if one.number >= release.number), None)
+        same = (candidate for candidate in self.all if candidate.hash == release.hash)
+        return next((candidate for candidate in same if candidate.number >= release.number), None)
 
     def require_number(
         self, stored: Release | None, *, is_volatile: bool, data_directory: str = ""
@@ -217,8 +217,8 @@ class Releases:
 
     def is_amended_after(self, release: Release) -> bool:
         """Whether a later release has deliberately changed how the log replays."""
-        later = [one for one in self.usable if one.number > release.number]
-        return any(copy.amends for one, copy in self.copies.items() if one in later)
+        later = [candidate for candidate in self.usable if candidate.number > release.number]
+        return any(copy.amends for candidate, copy in self.copies.items() if candidate in later)
 
     def files(self, amends: Mapping[str, str] | None = None) -> dict[str, str]:
         """Return the files that save the running code as a release, if it has source."""
@@ -235,7 +235,7 @@ class Releases:
         if self.code is None:
             return self.all[-1] if self.all else None
         found = self.code.fingerprint()
-        same = [one for one in self.all if one.hash == found == self._expected(one)]
+        same = [candidate for candidate in self.all if candidate.hash == found == self._expected(candidate)]
         return same[-1] if same else Release(self.next_number, found)
 
     def _expected(self, release: Release) -> str:
@@ -268,12 +268,12 @@ def releases_in(folder: Path) -> list[Release]:
     """Return the releases in a ``_releases`` folder, oldest first."""
     names = {path.parent.name for path in folder.glob("*/__init__.py*")}
     matches = filter(None, map(RELEASE_NAME.fullmatch, sorted(names)))
-    return sorted((Release(int(one[1]), one[2]) for one in matches), key=attrgetter("number"))
+    return sorted((Release(int(match[1]), match[2]) for match in matches), key=attrgetter("number"))
 
 
 def copies_in(folder: Path, home: str) -> dict[Release, Copy]:
     """Like ``releases_in``, with their copies."""
-    return {one: Copy(folder / release_name(one), home) for one in releases_in(folder)}
+    return {release: Copy(folder / release_name(release), home) for release in releases_in(folder)}
 
 
 def release_name(release: Release) -> str:
@@ -284,7 +284,7 @@ def release_name(release: Release) -> str:
 def read_release(folder: Path) -> dict[str, str]:
     """Return the files of a saved release by their paths in its folder."""
     paths = sorted(folder.rglob("*.py"))
-    return {one.relative_to(folder).as_posix(): one.read_text(encoding="utf-8") for one in paths}
+    return {path.relative_to(folder).as_posix(): path.read_text(encoding="utf-8") for path in paths}
 
 
 def _import_deferred(code: Code) -> None:

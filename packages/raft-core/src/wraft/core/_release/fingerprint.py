@@ -100,9 +100,9 @@ class _Module:
                     self.script += body
                     self.add(orelse)
                 case ast.Import([_, _, *_] as names):
-                    self.add(ast.Import([one]) for one in names)
+                    self.add(ast.Import([name]) for name in names)
                 case ast.ImportFrom(module, [_, _, *_] as names, level):
-                    self.add(ast.ImportFrom(module, [one], level) for one in names)
+                    self.add(ast.ImportFrom(module, [name], level) for name in names)
                 case _:
                     self.statements.append(statement)
                     for name in _bound([statement]):
@@ -184,7 +184,7 @@ class _Selection:
         """Return ``Code.files``."""
         files: dict[str, str] = {}
         for module in self._included:
-            tree = ast.Module([one for one in module.statements if one in self._kept], [])
+            tree = ast.Module([statement for statement in module.statements if statement in self._kept], [])
             copy = _Copier(module, self._sources).visit(tree)
             files[module.file.as_posix()] = ast.unparse(copy) + "\n"
             for parent in module.file.parents[:-1]:
@@ -269,9 +269,9 @@ class _Selection:
         path = alias.name if isinstance(node, ast.Import) else module.target(node, alias)
         if imported := self.module(path):
             for statement in imported.statements:
-                for one in self._modified(imported, statement, seen):
-                    if one.rpartition(".")[0] != imported.name:
-                        yield one
+                for name in self._modified(imported, statement, seen):
+                    if name.rpartition(".")[0] != imported.name:
+                        yield name
 
     def _effects(
         self,
@@ -294,7 +294,7 @@ class _Selection:
                 parameters = {node.arg for node in inner if isinstance(node, ast.arg)}
                 changed = parameters & {path.partition(".")[0] for path in paths}
                 if changed - {"self", "cls"}:
-                    written += [_path_of(one) for one in arguments if not isinstance(one, ast.Call)]
+                    written += [_path_of(argument) for argument in arguments if not isinstance(argument, ast.Call)]
                 if "cls" in changed:
                     written.append(callee)
                 if function not in seen:
@@ -333,7 +333,7 @@ def _bound(nodes: Iterable[ast.AST]) -> Iterator[str]:
 
 def _locals(function: _Function) -> set[str]:
     names = set(_bound(ast.iter_child_nodes(function)))
-    names |= {one.arg for one in ast.iter_child_nodes(function.args) if isinstance(one, ast.arg)}
+    names |= {node.arg for node in ast.iter_child_nodes(function.args) if isinstance(node, ast.arg)}
     return names.difference(*(n.names for n in ast.walk(function) if isinstance(n, ast.Global)))
 
 
@@ -350,16 +350,16 @@ def _free(node: ast.AST) -> set[str]:
     if isinstance(node, _Function):
         local, outside = _locals(node), [node.args, *getattr(node, "decorator_list", ())]
     elif isinstance(node, _Comprehension):
-        local = set(_bound(one.target for one in node.generators))
+        local = set(_bound(generator.target for generator in node.generators))
         outside = [node.generators[0].iter]
     else:
         return paths
-    return {one for one in paths if one.partition(".")[0] not in local}.union(*map(_free, outside))
+    return {path for path in paths if path.partition(".")[0] not in local}.union(*map(_free, outside))
 
 
 def _quoted_types(statement: ast.stmt) -> set[str]:
     """Return the paths in forward references, such as ``list["Item"]``."""
-    todo: list[ast.AST] = [one for one in _executed(statement) if isinstance(one, ast.Subscript)]
+    todo: list[ast.AST] = [node for node in _executed(statement) if isinstance(node, ast.Subscript)]
     for node in ast.walk(statement):
         if annotation := getattr(node, "annotation", None) or getattr(node, "returns", None):
             is_alias = _path_of(annotation).endswith("TypeAlias")
@@ -411,7 +411,7 @@ def _written(node: ast.AST) -> list[str]:
 def _calls(node: ast.AST) -> Iterator[tuple[str, list[ast.expr]]]:
     """Yield the paths that one node calls, with the arguments."""
     if isinstance(node, ast.Call):
-        yield _path_of(node.func), [*node.args, *(one.value for one in node.keywords)]
+        yield _path_of(node.func), [*node.args, *(keyword.value for keyword in node.keywords)]
     for decorator in getattr(node, "decorator_list", ()):
         yield _path_of(decorator), getattr(decorator, "args", [])
     for base in getattr(node, "bases", ()):
@@ -421,12 +421,12 @@ def _calls(node: ast.AST) -> Iterator[tuple[str, list[ast.expr]]]:
 def _functions(definitions: list[ast.stmt], callee: str) -> Iterator[ast.FunctionDef]:
     """Yield the functions that a call runs. A coroutine is a program's work, not its setup."""
     name = callee.rpartition(".")[2]
-    for one in definitions:
-        if isinstance(one, ast.FunctionDef):
-            yield one
-        elif isinstance(one, ast.ClassDef):
-            names = {"__init__", "__post_init__"} if name == one.name else {name}
-            yield from (f for f in one.body if isinstance(f, ast.FunctionDef) and f.name in names)
+    for definition in definitions:
+        if isinstance(definition, ast.FunctionDef):
+            yield definition
+        elif isinstance(definition, ast.ClassDef):
+            names = {"__init__", "__post_init__"} if name == definition.name else {name}
+            yield from (f for f in definition.body if isinstance(f, ast.FunctionDef) and f.name in names)
 
 
 # --- the copy and its canonical form --------------------------------------------------------------
@@ -442,9 +442,9 @@ class _Copier(ast.NodeTransformer):
     def generic_visit(self, node: ast.AST) -> ast.AST:
         if isinstance(node, _Definition):
             node.body = [
-                one
-                for one in node.body
-                if not (isinstance(one, ast.Expr) and isinstance(one.value, ast.Constant))
+                statement
+                for statement in node.body
+                if not (isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant))
             ] or [ast.Pass()]
         return super().generic_visit(node)
 
@@ -474,10 +474,10 @@ class _Copier(ast.NodeTransformer):
 def _sorted_imports(statements: list[ast.stmt]) -> list[ast.stmt]:
     """Sort adjacent imports by the name that they bind, because formatters reorder them."""
     result: list[ast.stmt] = []
-    for are_imports, group in groupby(statements, lambda one: isinstance(one, _Import)):
+    for are_imports, group in groupby(statements, lambda statement: isinstance(statement, _Import)):
         adjacent = list(group)
         if are_imports:
-            adjacent.sort(key=lambda one: list(_bound([one])))
+            adjacent.sort(key=lambda statement: list(_bound([statement])))
         result += adjacent
     return result
 
@@ -494,7 +494,7 @@ def _canonical(node: object, main: str) -> str:
     """Like ``ast.dump``, but without the empty fields, of which newer Pythons have more."""
     match node:
         case list():
-            return f"[{','.join(_canonical(one, main) for one in node)}]"
+            return f"[{','.join(_canonical(child, main) for child in node)}]"
         case ast.Constant(value) | ast.MatchSingleton(value):
             return ascii(value)
         case ast.ImportFrom(module, names, level) if level:
@@ -505,8 +505,8 @@ def _canonical(node: object, main: str) -> str:
                 parts += str(part.value) if isinstance(part, ast.Constant) else [part]
             return f"f{_canonical(parts, main)}"
         case ast.AST():
-            fields = [(name, one) for name, one in sorted(ast.iter_fields(node)) if one]
-            inner = ",".join(f"{name}={_canonical(one, main)}" for name, one in fields)
+            fields = [(name, field) for name, field in sorted(ast.iter_fields(node)) if field]
+            inner = ",".join(f"{name}={_canonical(field, main)}" for name, field in fields)
             return f"{type(node).__name__}({inner})"
     # In a list, None is a gap, such as a missing default, and not the constant.
     return "-" if node is None else ascii(node)

@@ -160,7 +160,7 @@ class _Search:
         self._functions_may_read = functions_may_read
         self._imports: dict[str, list[str]] = {}
         """The dotted names that each name may stand for. A relative one begins with a dot."""
-        self._own = {one.name for one in ast.walk(tree) if isinstance(one, ast.FunctionDef)}
+        self._own = {node.name for node in ast.walk(tree) if isinstance(node, ast.FunctionDef)}
         for node in ast.walk(tree):
             for name, target in imports_of(node):
                 self._imports.setdefault(name, []).append(target)
@@ -189,7 +189,7 @@ class _Search:
                 return f"{reader}()", _SETTING
             case ast.Import() | ast.ImportFrom():
                 targets = [target for _, target in imports_of(node)]
-                targets += [one.name for one in node.names if isinstance(node, ast.Import)]
+                targets += [alias.name for alias in node.names if isinstance(node, ast.Import)]
             case _:
                 targets = self._targets(node)
         return next(filter(None, map(_rule_for, targets)), None)
@@ -207,7 +207,7 @@ class _Search:
                 bases = self._imports[ast.unparse(owner)] if is_imported else self._targets(owner)
                 return [f"{base}.{name}" for base in bases if not _rule_for(base)]
             case ast.Name(name) if name not in self._imports:
-                return [one.replace("*", name) for one in self._imports.get("*", ())]
+                return [pattern.replace("*", name) for pattern in self._imports.get("*", ())]
         return []
 
 
@@ -243,12 +243,12 @@ def _file_reader(node: ast.AST) -> str | None:
             modes = call.args[:1]
         case _:
             return None
-    modes += [one.value for one in call.keywords if one.arg == "mode"]
+    modes += [keyword.value for keyword in call.keywords if keyword.arg == "mode"]
     return "open" if all("r" in ast.unparse(mode) for mode in modes) else None
 
 
 def _line_of(node: ast.AST) -> int:
-    return next((one.lineno for one in ast.walk(node) if hasattr(one, "lineno")), 0)
+    return next((child.lineno for child in ast.walk(node) if hasattr(child, "lineno")), 0)
 
 
 def _identity_of(statement: ast.stmt) -> str:

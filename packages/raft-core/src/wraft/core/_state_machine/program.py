@@ -303,8 +303,8 @@ class Program:
         fitted = StateDecoder(kind, self.version).fit(stored, version)
         new = self.codec.run(from_stored, fitted, msgspec.inspect.type_info(kind), origins)
         with long_step(self._on_progress) as pace:
-            for one in self._copies():
-                copy_graph(one, new, pace)
+            for copy in self._copies():
+                copy_graph(copy, new, pace)
         self.has_changed = True
 
     # --- the copies ----------------------------------------------------------------------------

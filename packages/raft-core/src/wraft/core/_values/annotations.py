@@ -67,7 +67,7 @@ def members_of(kind: inspect.Type) -> list[inspect.Type]:
     if isinstance(kind, inspect.Metadata):
         return members_of(kind.type)
     if isinstance(kind, inspect.UnionType):
-        return [member for one in kind.types for member in members_of(one)]
+        return [member for alternative in kind.types for member in members_of(alternative)]
     return [kind]
 
 

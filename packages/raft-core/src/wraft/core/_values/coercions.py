@@ -54,10 +54,10 @@ def is_harmless(kind: type, other: type) -> bool:
 def is_flat(kind: Any, *, frozen: bool = False) -> bool:
     """Whether a type has only Structs and simple values, for which ``==`` tells the whole truth."""
     return all(
-        _is_plain_struct(get_origin(one.cls) or one.cls, frozen=frozen)
-        if isinstance(one, inspect.StructType)
-        else isinstance(one, _SIMPLE_TYPES)
-        for one in types_in(kind)
+        _is_plain_struct(get_origin(part.cls) or part.cls, frozen=frozen)
+        if isinstance(part, inspect.StructType)
+        else isinstance(part, _SIMPLE_TYPES)
+        for part in types_in(kind)
     )
 
 
@@ -69,4 +69,4 @@ def _is_plain_struct(kind: Any, *, frozen: bool) -> bool:
 
 def has_any(kind: Any) -> bool:
     """Whether a part of this type accepts every value, and so converts none on purpose."""
-    return any(isinstance(one, inspect.AnyType) for one in types_in(kind))
+    return any(isinstance(part, inspect.AnyType) for part in types_in(kind))

@@ -131,8 +131,8 @@ def _copy_columns(kind: Any, items: list[Any], on_progress: Callable[[], None]) 
     for name in field_names(kind):
         column = list(map(attrgetter(name), items))
         if (values := _copy_each(column, on_progress)) is not column:
-            for one, value in zip(copies, values, strict=True):
-                assign(one, name, value)
+            for target, value in zip(copies, values, strict=True):
+                assign(target, name, value)
     return copies
 
 

@@ -130,10 +130,10 @@ def _columns(
         # If the union's types change, ``migrate`` may move values between them, so don't compare.
         path = (*path, _kinds(kind))
         members = {cls: _kinds(member) for member in kind.types for cls in _split_classes(member)}
-        names = {one: next(filter(None, map(members.get, one.__mro__)), "") for one in classes}
+        names = {kind: next(filter(None, map(members.get, kind.__mro__)), "") for kind in classes}
         yield " ".join((*path, "(members)")), [names[type(item)] for item in items]
         yield " ".join((*path, _describe(kind))), [item for item in items if not names[type(item)]]
-        for name, member in sorted({_kinds(one): one for one in kind.types}.items()):
+        for name, member in sorted({_kinds(alternative): alternative for alternative in kind.types}.items()):
             column = [item for item in items if names[type(item)] == name]
             yield from _columns(column, member, pace, *path, name)
     elif items:

@@ -287,7 +287,7 @@ def _compare_attributes(column: _Column, names: tuple[str, ...]) -> Iterator[_Co
     if not hasattr(column.ones[0], "__dict__"):
         return
     for name in sorted(set(chain.from_iterable(map(vars, column.ones))).difference(names)):
-        having = column.select([n for n, one in enumerate(column.ones) if name in vars(one)])
+        having = column.select([n for n, own in enumerate(column.ones) if name in vars(own)])
         for place, other in enumerate(having.others):
             if getattr(other, name, _MISSING) is _MISSING:
                 text = f"{having.name(place)}.{name} is not a field, so it is missing"
@@ -300,7 +300,7 @@ def _compare_items(
 ) -> Iterator[_Column | Difference]:
     ones, others = column.ones, column.others
     if list(map(len, ones)) != list(map(len, others)):
-        yield column.differs_at(next(n for n, one in enumerate(ones) if len(one) != len(others[n])))
+        yield column.differs_at(next(n for n, own in enumerate(ones) if len(own) != len(others[n])))
     elif issubclass(kind, dict):
         keys, values = columns_of(kind, ones)
         other_keys, other_values = columns_of(other_kind, others)
@@ -309,8 +309,8 @@ def _compare_items(
     elif issubclass(other_kind, set | frozenset):
         ours: list[Any] = []
         theirs: list[Any] = []
-        for one, other in zip(ones, others, strict=True):
-            items, other_items = _pair_items(one, other)
+        for own, other in zip(ones, others, strict=True):
+            items, other_items = _pair_items(own, other)
             ours += items
             theirs += other_items
             pace.add(len(items) + 1)
@@ -338,8 +338,8 @@ def _compare_scalars(column: _Column, kind: type) -> Iterator[Difference]:
         yield from _compare_zones(column.field("tzinfo"), column.name)
     if ones == others:
         return
-    for place, (one, other) in enumerate(zip(ones, others, strict=True)):
-        if one != other and not (one != one and other != other):  # noqa: PLR0124 - NaN
+    for place, (own, other) in enumerate(zip(ones, others, strict=True)):
+        if own != other and not (own != own and other != other):  # noqa: PLR0124 - NaN
             yield column.differs_at(place)
 
 
@@ -400,7 +400,7 @@ def _canonical(value: Any, pace: Pace) -> object:  # noqa: PLR0911 - one for eac
         return _each(list(value), pace), _each(list(value.values()), pace)
     if isinstance(value, (set, frozenset)):
         is_exact = _EXACT.issuperset(map(type, value))
-        return sorted(map(_encode, value if is_exact else [_canonical(one, pace) for one in value]))
+        return sorted(map(_encode, value if is_exact else [_canonical(item, pace) for item in value]))
     if has_fields(type(value)):
         return _each([getattr(value, name) for name in field_names(type(value))], pace)
     return _UNSET if value is msgspec.UNSET else value

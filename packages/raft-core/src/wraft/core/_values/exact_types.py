@@ -157,7 +157,7 @@ class _Shapes:
                     # msgspec merges members of one class, and applies their constraints to both.
                     shape[kind] = _with_constraints(member, check) if kinds[kind] == 1 else _doubt
             if shape.keys() - {NoneType} == {float} and len(shape) == len(members):
-                (member,) = (one for one in members if isinstance(one, inspect.FloatType))
+                (member,) = (member for member in members if isinstance(member, inspect.FloatType))
                 is_exact = _check_that(lambda value: abs(value) <= _MAX_EXACT_FLOAT)
                 shape[int] = _with_constraints(member, is_exact)
         return self._known[id(node)]
@@ -178,7 +178,7 @@ class _Shapes:
         kind: Any = get_origin(node.cls) or node.cls
         fields = {field.name: self.of(field.type) for field in node.fields}
         if isinstance(node, inspect.TypedDictType):
-            yield dict, _check_typed_dict(fields, {one.name for one in node.fields if one.required})
+            yield dict, _check_typed_dict(fields, {field.name for field in node.fields if field.required})
             return
         if is_mutable(kind) and kind.__hash__ not in (None, object.__hash__, Struct.__hash__):
             return  # Two items of a set may have become equal.
@@ -201,7 +201,7 @@ def _has_hooks(kind: Any, node: HasFields) -> bool:
     if is_array(node) and kind.__struct_config__.omit_defaults:
         return True
     attributes = (type(getattr_static(kind, field.name, None)) for field in node.fields)
-    return any(hasattr(one, "__get__") and one is not MemberDescriptorType for one in attributes)
+    return any(hasattr(attribute, "__get__") and attribute is not MemberDescriptorType for attribute in attributes)
 
 
 def _scalar_checks(node: inspect.Type) -> Iterator[tuple[type, _Check | None]]:
@@ -211,11 +211,11 @@ def _scalar_checks(node: inspect.Type) -> Iterator[tuple[type, _Check | None]]:
         yield datetime if isinstance(node, inspect.DateTimeType) else time, _check_zone
     elif isinstance(node, inspect.LiteralType):
         for kind in set(map(type, node.values)):
-            yield kind, _check_that({one for one in node.values if type(one) is kind}.__contains__)
+            yield kind, _check_that({value for value in node.values if type(value) is kind}.__contains__)
     elif isinstance(node, inspect.EnumType):
         # Otherwise it can have values that are not among its members, as a Flag does.
         is_closed = getattr_static(node.cls, "_missing_") is getattr_static(Enum, "_missing_")
-        yield node.cls, None if is_closed else _check_that(lambda one: node.cls(one.value) is one)
+        yield node.cls, None if is_closed else _check_that(lambda member: node.cls(member.value) is member)
 
 
 def _check_column(values: Iterable[object], shape: _Shape, walk: _Walk | None, depth: int) -> None:
@@ -306,7 +306,7 @@ def _check_typed_dict(shapes: dict[str, _Shape], required: set[str]) -> _Check:
             walk.visit(values, mutable=True)
         _check_column(chain.from_iterable(values), keys, walk, depth)
         for name, shape in shapes.items():
-            having = values if name in required else [one for one in values if name in one]
+            having = values if name in required else [value for value in values if name in value]
             _check_column(map(itemgetter(name), having), shape, walk, depth)
 
     return check

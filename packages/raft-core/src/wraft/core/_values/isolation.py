@@ -47,7 +47,7 @@ def may_ignore_decimal_settings(kind: type, commands: Any) -> bool:
     modules = filter(None, (sys.modules.get(base.__module__) for base in kind.__mro__))
     values = (value for module in modules for value in vars(module).values())
     return any(value is decimal or value is decimal.Decimal for value in values) or any(
-        isinstance(one, inspect.DecimalType) for one in (*types_in(kind), *types_in(commands))
+        isinstance(part, inspect.DecimalType) for part in (*types_in(kind), *types_in(commands))
     )
 
 

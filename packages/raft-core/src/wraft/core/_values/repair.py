@@ -188,8 +188,8 @@ class _Repair:
         names = _fields_that_are_not_simple if encode_alike else field_names
         ours, theirs = columns_of(kind, ones, names=names), columns_of(kind, others, names=names)
         try:
-            for one, other in zip(ours, theirs, strict=True):
-                if not self._can_keep_columns(one, other, encode_alike=encode_alike):
+            for own, other in zip(ours, theirs, strict=True):
+                if not self._can_keep_columns(own, other, encode_alike=encode_alike):
                     return False
         except AttributeError:  # A field was deleted.
             return False
@@ -234,7 +234,7 @@ def _has_shared(values: list[Any]) -> bool:
     counts = list(map(getrefcount, values))
     if sum(counts) == HELD_ONCE * len(counts):
         return False
-    shared = tuple(one for one, count in zip(values, counts, strict=True) if count > HELD_ONCE)
+    shared = tuple(value for value, count in zip(values, counts, strict=True) if count > HELD_ONCE)
     kinds = [kind for kind in set(map(type, shared)) if not is_atomic(kind)]
     return bool(kinds) and (any(map(is_mutable, kinds)) or not is_hashable(shared))
 

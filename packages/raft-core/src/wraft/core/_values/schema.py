@@ -65,13 +65,13 @@ class CommandDecoder(MsgpackDecoder[T], Generic[T]):
     def __init__(self, kind: Any, state: type = object) -> None:
         super().__init__(kind)
         self._type, types = type_info(kind), types_in(kind)
-        self._classes = {one.cls: one for one in types if isinstance(one, HasFields)}
+        self._classes = {info.cls: info for info in types if isinstance(info, HasFields)}
         self.immutable = {str, int, float, bool, bytes, *filter(_is_immutable, self._classes)}
         """The types of commands that the copies of a State can share."""
         self._is_strict = all(
-            getattr(one, "forbid_unknown_fields", False) for one in self._classes.values()
+            getattr(info, "forbid_unknown_fields", False) for info in self._classes.values()
         )
-        if any(hasattr(getattr(one, "cls", None), "__post_init__") for one in types):
+        if any(hasattr(getattr(info, "cls", None), "__post_init__") for info in types):
             self._decode = isolated(state, self._decode)
 
     def decode_all(self, items: Collection[bytes]) -> list[T]:
@@ -94,7 +94,7 @@ class CommandDecoder(MsgpackDecoder[T], Generic[T]):
 
     def check(self, stored: Any, kind: inspect.Type | None = None) -> None:
         """:raises SchemaMismatch: this command, as builtins or ``Raw``, has an unknown field"""
-        if unknown := [one for one in _differences(stored, kind or self._type) if one.is_unknown]:
+        if unknown := [difference for difference in _differences(stored, kind or self._type) if difference.is_unknown]:
             raise SchemaMismatch(
                 f"{_name(unknown)}. If the program that wrote it is newer, update this one. "
                 "Otherwise put the field back: commands stay in the log. To change a command, add "
@@ -251,10 +251,10 @@ class StateDecoder:
                 raise SchemaMismatch(f"{self._name}.migrate must return the data")
         found = list(_differences(stored, self._type, pace))
         if written_by < self._version or self._is_draft:
-            found = [one for one in found if one.is_unknown or one.is_required]
+            found = [difference for difference in found if difference.is_unknown or difference.is_required]
         if found:
             only_new = not any(
-                one.is_unknown or (one.is_required and not self._is_draft) for one in found
+                difference.is_unknown or (difference.is_required and not self._is_draft) for difference in found
             )
             raise self.mismatch(_name(found), written_by, only_new=only_new)
         return stored
@@ -342,10 +342,10 @@ class _Difference(NamedTuple):
 
 def _name(differences: Iterable[_Difference]) -> str:
     messages = dict.fromkeys(
-        f"{one.owner} has no field `{one.field:.60}`, which is stored"
-        if one.is_unknown
-        else f"the field `{one.field}` of {one.owner} is not stored"
-        for one in differences
+        f"{difference.owner} has no field `{difference.field:.60}`, which is stored"
+        if difference.is_unknown
+        else f"the field `{difference.field}` of {difference.owner} is not stored"
+        for difference in differences
     )
     return "; ".join(list(messages)[:_MAX_NAMED])
 
@@ -420,7 +420,7 @@ def _parts(stored: Any, kind: inspect.Type) -> Iterable[tuple[Any, inspect.Type]
     if isinstance(kind, inspect.Metadata):
         return [(stored, kind.type)]
     if isinstance(kind, inspect.UnionType):
-        return [(stored, one) for one in kind.types]
+        return [(stored, alternative) for alternative in kind.types]
     if isinstance(stored, dict):
         if isinstance(kind, inspect.DictType):
             unwrapped = (key.stored if isinstance(key, _AnyKey) else key for key in stored)

@@ -117,16 +117,16 @@ def to_stored(value: Any, kind: inspect.Type, origins: Origins) -> Any:
 
 
 def _to_stored(value: Any, kind: inspect.Type, origins: Origins) -> Any:
-    for one in members_of(kind):
-        if isinstance(one, HasFields) and type(value) is _class_of(one):
-            return _fields_to_stored(value, one, origins)
-        if isinstance(one, inspect.DictType) and type(value) is dict:
-            keys = [as_key(to_stored(key, one.key_type, origins)) for key in value]
-            items = [to_stored(item, one.value_type, origins) for item in value.values()]
+    for member in members_of(kind):
+        if isinstance(member, HasFields) and type(value) is _class_of(member):
+            return _fields_to_stored(value, member, origins)
+        if isinstance(member, inspect.DictType) and type(value) is dict:
+            keys = [as_key(to_stored(key, member.key_type, origins)) for key in value]
+            items = [to_stored(item, member.value_type, origins) for item in value.values()]
             return _with_keys(value, keys, items)
-        if type(value) in _COLLECTIONS.values() and (kinds := _item_types(value, one)) is not None:
+        if type(value) in _COLLECTIONS.values() and (kinds := _item_types(value, member)) is not None:
             return list(map(to_stored, value, kinds, repeat(origins)))
-        if type(value) is _scalar_of(one):
+        if type(value) is _scalar_of(member):
             with suppress(*_ENCODE_ERRORS):
                 if not difference(value, MsgpackDecoder(type(value)).decode(encode(value)), ""):
                     return _decode_builtins(encode(value))
@@ -150,18 +150,18 @@ def from_stored(stored: Any, kind: inspect.Type, origins: Origins) -> Any:
 
 def _from_stored(stored: Any, kind: inspect.Type, origins: Origins) -> Any:
     members = members_of(kind)
-    for one in members:
-        if isinstance(one, HasFields) and (values := _stored_fields(stored, one)) is not None:
-            return _fields_from_stored(values, one, origins)
-        if isinstance(one, inspect.DictType) and type(stored) is dict:
-            keys = [from_stored(key, one.key_type, origins) for key in stored]
-            items = [from_stored(item, one.value_type, origins) for item in stored.values()]
+    for member in members:
+        if isinstance(member, HasFields) and (values := _stored_fields(stored, member)) is not None:
+            return _fields_from_stored(values, member, origins)
+        if isinstance(member, inspect.DictType) and type(stored) is dict:
+            keys = [from_stored(key, member.key_type, origins) for key in stored]
+            items = [from_stored(item, member.value_type, origins) for item in stored.values()]
             return _with_keys(stored, keys, items)
         if (
             type(stored) in _COLLECTIONS.values()
-            and (kinds := _item_types(stored, one)) is not None
+            and (kinds := _item_types(stored, member)) is not None
         ):
-            return _COLLECTIONS[type(one)](map(from_stored, stored, kinds, repeat(origins)))
+            return _COLLECTIONS[type(member)](map(from_stored, stored, kinds, repeat(origins)))
     if type(stored) is int and inspect.IntType in map(type, members):
         return stored
     for scalar in filter(None, map(_scalar_of, members)):
@@ -185,7 +185,7 @@ def _stored_fields(stored: Any, kind: HasFields) -> dict[str, Any] | None:
 
 def _fields_from_stored(stored: dict[str, Any], kind: HasFields, origins: Origins) -> Any:
     present = [field for field in kind.fields if field.encode_name in stored]
-    values = {one.name: from_stored(stored[one.encode_name], one.type, origins) for one in present}
+    values = {field.name: from_stored(stored[field.encode_name], field.type, origins) for field in present}
     made = _class_of(kind)(**values)
     if not hasattr(made, "__post_init__"):
         return made

@@ -56,7 +56,7 @@ async def _run_and_watch(reference: str, folder: Path, port: int) -> None:
     try:
         async for paths in watch_files(folder, stop):
             sources = sorted(
-                one for one in paths if one.suffix == ".py" and RELEASES not in one.parts
+                path for path in paths if path.suffix == ".py" and RELEASES not in path.parts
             )
             if members is not None:
                 if not sources:

@@ -188,15 +188,15 @@ def _state_name(name: str | None, directory: Path) -> str:
 
 def check_urls(introducers: Iterable[str], keepers: Iterable[str]) -> None:
     """:raises InvalidArgument: a value of `--introducer` or `--keeper` is malformed"""
-    for one in introducers:
-        if not is_introducer_address(one):
+    for introducer in introducers:
+        if not is_introducer_address(introducer):
             raise InvalidArgument(
-                f"--introducer: {one} is not an address like ws://localhost:8765/v1"
+                f"--introducer: {introducer} is not an address like ws://localhost:8765/v1"
             )
-    for one in keepers:
-        if not is_keeper_address(one):
+    for keeper in keepers:
+        if not is_keeper_address(keeper):
             raise InvalidArgument(
-                f"--keeper: {one} is not an address like wss://example.org/keeper/v1"
+                f"--keeper: {keeper} is not an address like wss://example.org/keeper/v1"
             )
 
 

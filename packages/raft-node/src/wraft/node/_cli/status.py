@@ -65,7 +65,7 @@ def _exit_code(report: Report) -> ExitCode:
 
 def _keeper_errors(report: Report) -> list[str]:
     """A keeper that is full still answers heartbeats, so the status alone does not show it."""
-    return [one.error for one in report.keepers if one.error and report.status.keepers]
+    return [keeper.error for keeper in report.keepers if keeper.error and report.status.keepers]
 
 
 def exit_code_of_status(status: Status) -> ExitCode:
@@ -147,10 +147,10 @@ def format_report(report: Report) -> str:
 def _summary(report: Report) -> Iterator[str]:
     """Yield the cluster's health, followed by the advice of `wraft doctor` for each problem."""
     yield report.safety
-    for one in examine_report(report):
+    for finding in examine_report(report):
         # A member that has stopped no longer knows the health of its cluster.
-        if one.is_problem and (report.status.error is None or one.subject != "cluster"):
-            yield printable(one.advice if one.text == report.safety else f"{one.text} {one.advice}")
+        if finding.is_problem and (report.status.error is None or finding.subject != "cluster"):
+            yield printable(finding.advice if finding.text == report.safety else f"{finding.text} {finding.advice}")
 
 
 def _facts(report: Report) -> list[tuple[str, str]]:
@@ -168,8 +168,8 @@ def _facts(report: Report) -> list[tuple[str, str]]:
         ("quota", str(status.quota)),
         ("storage", format_bytes(report.storage_bytes)),
     ]
-    facts.extend(("introducer", _introducer(one)) for one in report.introducers)
-    facts.extend(("keeper", describe_keeper(one)) for one in report.keepers)
+    facts.extend(("introducer", _introducer(introducer)) for introducer in report.introducers)
+    facts.extend(("keeper", describe_keeper(keeper)) for keeper in report.keepers)
     if status.error is not None:
         facts.append(("error", status.error))
     if status.state.error is not None:

@@ -220,12 +220,12 @@ def describe_release(status: Status) -> str:
 
 def check_introducers(introducers: Sequence[IntroducerStatus]) -> Iterator[Finding]:
     """Report the status of each introducer."""
-    for one in introducers:
-        if one.error is None:
-            yield Finding("introducer", f"{one.address} answers.")
+    for introducer in introducers:
+        if introducer.error is None:
+            yield Finding("introducer", f"{introducer.address} answers.")
         else:
             advice = "Members that are already connected are not affected."
-            yield Finding("introducer", f"{one.address}: {one.error}", advice)
+            yield Finding("introducer", f"{introducer.address}: {introducer.error}", advice)
 
 
 def check_keepers(keepers: Sequence[KeeperInfo], status: Status) -> Iterator[Finding]:

@@ -112,7 +112,7 @@ def _obstacle(
     """Return why a cluster might exist undetected, or None."""
     for part in parts_of(transport):
         if isinstance(part, MeshTransport) and part.introducer_state is not IntroducerState.JOINED:
-            errors = (for_operator(one).error or "" for one in part.introducers)
+            errors = (for_operator(introducer).error or "" for introducer in part.introducers)
             return (
                 f"cannot check for an existing cluster without the introducer. {' '.join(errors)}"
             )

@@ -111,7 +111,7 @@ def _save(path: Path, text: str) -> None:
 
 def _is_ready(nodes: Sequence[Node[Any]]) -> bool:
     statuses = [node.status() for node in nodes]
-    return all(one.leader and len(one.voters) == len(nodes) for one in statuses)
+    return all(status.leader and len(status.voters) == len(nodes) for status in statuses)
 
 
 async def _wait(stop: asyncio.Event, parent: int, seconds: float) -> None:
@@ -139,11 +139,11 @@ async def _stop_together(nodes: Sequence[Node[Any]]) -> None:
 def _instructions(kind: type, directory: Path, port: int, token: str) -> str:
     name = kind.__name__
     shell = [f"export WRAFT_DATA={shlex.quote(str((directory / '0').absolute()))}"]
-    for method in [one for one in commands_of(kind).values() if not one.timer_only][:1]:
-        arguments = "".join(f', "{one}": ...' for one in method.parameter_types)
+    for method in [command for command in commands_of(kind).values() if not command.timer_only][:1]:
+        arguments = "".join(f', "{parameter}": ...' for parameter in method.parameter_types)
         shell.append(f"""wraft propose '{{"type": "{method.name}"{arguments}}}'""")
     shell += [
-        f"wraft query {one}" for one, it in queries_of(kind).items() if not it.parameter_types
+        f"wraft query {name}" for name, it in queries_of(kind).items() if not it.parameter_types
     ][:1]
     shell.append("wraft state")
     return "\n".join(
@@ -165,7 +165,7 @@ def _show_command(command: object, outcome: object) -> None:
         text = f"{call} was refused: {outcome}"
     elif isinstance(outcome, Exception):
         error = traceback.TracebackException.from_exception(outcome)
-        frames = [one for one in error.stack if not Path(one.filename).is_relative_to(_CORE)]
+        frames = [frame for frame in error.stack if not Path(frame.filename).is_relative_to(_CORE)]
         lines = [*traceback.format_list(frames), *error.format_exception_only()]
         text = f"{call} has failed:\n{''.join(lines).rstrip()}"
     else:

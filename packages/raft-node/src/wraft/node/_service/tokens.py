@@ -144,11 +144,11 @@ class Tokens:
         """
         records = self._records()
         new = _encode(record)
-        now = min(record.created, max((one.created for one in records.values()), default=0.0))
-        ended = [one for one in records if records[one].verdict(now) is not Verdict.ACCEPTED]
-        ended.sort(key=lambda one: (not records[one].is_revoked, records[one].ends))
-        revoked = sum(one.is_revoked for one in records.values())
-        sizes = {one: len(_PREFIX + one) + len(_encode(records[one])) for one in records}
+        now = min(record.created, max((record.created for record in records.values()), default=0.0))
+        ended = [record for record in records if records[record].verdict(now) is not Verdict.ACCEPTED]
+        ended.sort(key=lambda token_id: (not records[token_id].is_revoked, records[token_id].ends))
+        revoked = sum(record.is_revoked for record in records.values())
+        sizes = {record: len(_PREFIX + record) + len(_encode(records[record])) for record in records}
         size = sum(sizes.values()) + len(_PREFIX + token_id) + len(new)
         values: dict[str, bytes | None] = {_PREFIX + token_id: new}
         for deleted, oldest in enumerate(ended):
@@ -202,7 +202,7 @@ class Tokens:
         while True:
             try:
                 await self.catch_up(timeout)
-                left = {one: each for one, each in self._records().items() if not each.is_revoked}
+                left = {token_id: each for token_id, each in self._records().items() if not each.is_revoked}
                 if not left:
                     return tuple(revoked)
                 if revoked and monotonic() >= end:
@@ -219,10 +219,10 @@ class Tokens:
         now = self._node.host.wall_clock()
         stored = self._node.admin.metadata
         values: dict[str, bytes | None] = {}
-        for one, record in records.items():
+        for token_id, record in records.items():
             data = _encode(replace(record, ends=min(record.ends, now), is_revoked=True))
             # A thief of the key can write a shorter form and fill the metadata. Delete that.
-            values[_PREFIX + one] = data if len(data) <= len(stored[_PREFIX + one]) else None
+            values[_PREFIX + token_id] = data if len(data) <= len(stored[_PREFIX + token_id]) else None
         by = f"{by or 'a program'} with token revoke"  # The log says only "changed".
         await self._node.admin.set_metadata(values, by=by, timeout=seconds)
 

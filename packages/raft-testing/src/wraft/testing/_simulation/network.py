@@ -201,10 +201,10 @@ class Network:
     def _notify_later(self, members: Iterable[NodeId]) -> None:
         mean = self._profile.notice_delay if self._events.active else 0.01
         seen = set()
-        for one in members:
+        for member in members:
             for other in sorted(self._running):
-                pair = (min(one, other), max(one, other))
-                if one != other and pair not in seen and not all(map(is_keeper, pair)):
+                pair = (min(member, other), max(member, other))
+                if member != other and pair not in seen and not all(map(is_keeper, pair)):
                     seen.add(pair)
                     delay = random_delay(self._notice_rng, mean)
                     self._schedule.after(delay, self._notify, *pair)

@@ -157,7 +157,7 @@ class StateConformance:
     def test_the_commands_change_the_state(self) -> None:
         """Otherwise the other tests would prove nothing."""
         state = self.make()
-        outcomes = [self._apply(state, one, number) for number, one in enumerate(self._decoded())]
+        outcomes = [self._apply(state, command, number) for number, command in enumerate(self._decoded())]
         errors = "".join(f"; one raised {what}" for how, what in outcomes if how == "raised")
         assert self.encode(state) != self.encode(self.make()), (
             f"the commands have no effect{errors}"
@@ -181,11 +181,11 @@ class StateConformance:
                 "call it corrupt: check the types of its values, and what compared returns"
             )
             later = zip(self._decoded()[saved:], self._decoded()[saved:], strict=True)
-            for number, (one, other) in enumerate(later, saved):
-                expected = self._apply(original, one, number)
+            for number, (command, other) in enumerate(later, saved):
+                expected = self._apply(original, command, number)
                 result = self._apply(restored, other, number)
                 assert result == expected, (
-                    f"{one!r} has the result {expected!r}, and {result!r} after a restore"
+                    f"{command!r} has the result {expected!r}, and {result!r} after a restore"
                 )
 
     def test_a_snapshot_does_not_change_the_state(self) -> None:

@@ -107,7 +107,7 @@ def _read_checkpoint(connection: sqlite3.Connection) -> tuple[int, bytes | None]
     for expected, (part, *numbers, checksum, content) in enumerate(rows):
         if part != expected:
             raise DamageFound(f"part {expected} of the checkpoint is missing")
-        if not isinstance(content, bytes) or not all(isinstance(one, int) for one in numbers):
+        if not isinstance(content, bytes) or not all(isinstance(number, int) for number in numbers):
             raise DamageFound(f"part {expected} of the checkpoint has wrong types")
         parts, covers = numbers
         if checksum != _part_checksum(part, parts, covers, content):

@@ -202,7 +202,7 @@ class _Follower:
             raise Forged
         copy.has_diverged = copy.history == self._history and self._has_diverged(reply)
         keeper.copy = copy
-        lacking = [one for one in self._agreeing() if _lacks(one.reply, viewer.index)]
+        lacking = [keeper for keeper in self._agreeing() if _lacks(keeper.reply, viewer.index)]
         if self._is_quorum(lacking):
             for one in lacking:
                 one.has_diverged = True
@@ -243,7 +243,7 @@ class _Follower:
         committed = [entry for entry in entries if entry.index <= reply.commit_index]
         viewer.apply(committed)
         rest = list(takewhile(lambda entry: entry.kind != CONFIGURATION, entries[len(committed) :]))
-        while rest and not self._is_quorum([one for one in copies if _took(one.reply, rest[-1])]):
+        while rest and not self._is_quorum([copy for copy in copies if _took(copy.reply, rest[-1])]):
             rest.pop()
         viewer.apply(rest)
 
@@ -271,7 +271,7 @@ class _Follower:
         return copy.history == self._history and not copy.has_diverged
 
     def _agreeing(self) -> list[_Copy]:
-        return [one.copy for one in self.keepers if one.copy and self._agrees(one.copy)]
+        return [keeper.copy for keeper in self.keepers if keeper.copy and self._agrees(keeper.copy)]
 
     def _may_change_to(self, copy: _Copy) -> bool:
         """A later generation wins. Otherwise, switch only if no keeper agrees with the viewer."""

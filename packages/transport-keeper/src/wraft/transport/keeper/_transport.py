@@ -236,7 +236,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
     async def ping(self) -> None:
         """Make one round trip to a majority of the keepers, or raise `OperationRefused`."""
         keepers = self._running().keepers
-        asked = [asyncio.create_task(one.inquire()) for one in keepers if one.info.keeper_id]
+        asked = [asyncio.create_task(keeper.inquire()) for keeper in keepers if keeper.info.keeper_id]
         try:
             answers = asyncio.as_completed(asked, timeout=self._settings.dead_after)
             for _ in range(len(keepers) // 2 + 1):

@@ -165,7 +165,7 @@ def _load(
 
 
 def _pem(certificates: list[x509.Certificate]) -> bytes:
-    return b"".join(one.public_bytes(serialization.Encoding.PEM) for one in certificates)
+    return b"".join(certificate.public_bytes(serialization.Encoding.PEM) for certificate in certificates)
 
 
 @contextmanager

@@ -95,7 +95,7 @@ class TcpClient:
         :raises NoMemberFound: no member was reached at any known address
         """
         addresses = self._next_addresses()
-        waiting: deque[tuple[Address, Address | None]] = deque((one, None) for one in addresses)
+        waiting: deque[tuple[Address, Address | None]] = deque((address, None) for address in addresses)
         attempts: dict[asyncio.Task[ClientConnection], _Attempt] = {}
         errors: dict[Address, str] = {}
         refused: set[Address] = set()

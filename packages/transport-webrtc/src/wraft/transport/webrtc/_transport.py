@@ -171,7 +171,7 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC):
     @property
     def introducers(self) -> tuple[IntroducerStatus, ...]:
         """The status of each introducer. Empty before `start`."""
-        return tuple(one.status for one in self._mesh.introducers) if self._mesh else ()
+        return tuple(introducer.status for introducer in self._mesh.introducers) if self._mesh else ()
 
     @property
     def error(self) -> str | None:

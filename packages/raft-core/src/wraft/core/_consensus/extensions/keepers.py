@@ -125,7 +125,7 @@ def replaces_committed(raft: RaftState, index: Index, term: Term) -> bool:
     """Whether this member has committed an entry with a different term at ``index``."""
     own = raft.log.term_at(index)
     if index < raft.log.base_index and raft.snapshot is not None and term & ROUND_MASK:
-        own = max((one for start, one in raft.snapshot.term_starts if start <= index), default=None)
+        own = max((term for start, term in raft.snapshot.term_starts if start <= index), default=None)
     return index <= raft.commit_index and own not in (None, term)
 
 

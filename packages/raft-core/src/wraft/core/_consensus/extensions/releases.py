@@ -77,7 +77,7 @@ def lets_others_campaign(raft: RaftState) -> bool:
 
 def outdated_members(raft: RaftState) -> frozenset[NodeId]:
     """Return the members that cannot apply all entries, as far as this one knows."""
-    return frozenset(one for one in raft.configuration.replicas if not may_lead(raft, one))
+    return frozenset(replica for replica in raft.configuration.replicas if not may_lead(raft, replica))
 
 
 # --- switching to a newer release -----------------------------------------------------------------
@@ -107,7 +107,7 @@ def next_release(raft: RaftState) -> Release | None:
     """Return the release that the leader should switch to now, if any."""
     offers = _offers(raft)
     if blocking_members(raft):
-        offers = {one: new for one, new in offers.items() if _switches_immediately(raft, one)}
+        offers = {member: new for member, new in offers.items() if _switches_immediately(raft, member)}
     return _newest(offers)
 
 
@@ -115,7 +115,7 @@ def blocking_members(raft: RaftState) -> tuple[NodeId, ...]:
     """Return the members that do not offer the newest release that another one offers."""
     offers = _offers(raft)
     newest = _newest(offers)
-    return tuple(one for one in sorted(raft.configuration.replicas) if offers.get(one) != newest)
+    return tuple(replica for replica in sorted(raft.configuration.replicas) if offers.get(replica) != newest)
 
 
 def members_releases(raft: RaftState) -> dict[NodeId, int]:

@@ -135,7 +135,7 @@ def _evictable(raft: RaftState, leadership: Leadership) -> list[NodeId]:
     """
     away = set(raft.configuration.learners) - raft.connected - {raft.node_id}
     learners = [learner for learner in away if not is_keeper(learner)]
-    return sorted(learners, key=lambda one: (leadership.progress[one].last_heard, one))
+    return sorted(learners, key=lambda member: (leadership.progress[member].last_heard, member))
 
 
 def _only_stable_members_vote(
@@ -288,8 +288,8 @@ def next_exchange(
     """
     if configuration.is_joint:
         return None
-    learners = [one for one in stable if _may_change(configuration, one)]
-    voters = [one for one in stable if one in configuration.voters]
+    learners = [member for member in stable if _may_change(configuration, member)]
+    voters = [member for member in stable if member in configuration.voters]
     voters = [voter for voter in voters if voter not in configuration.chosen]
     if not learners or not voters:
         return None

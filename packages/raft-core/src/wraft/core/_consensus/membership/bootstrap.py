@@ -81,7 +81,7 @@ def start_survey(raft: RaftState, survey: LogSurvey) -> None:
 def on_log_survey(raft: RaftState, sender: NodeId, _survey: LogSurvey) -> None:
     """Reply, in any role, once everything in the summary is durable."""
     log, committed = raft.log, raft.commit_index
-    closed = any(one.is_closed for index, one in raft.configurations if index <= committed)
+    closed = any(configuration.is_closed for index, configuration in raft.configurations if index <= committed)
     summary = LogSummary(log.last_index, log.last_term, committed, raft.amnesia.recovering, closed)
     raft.send((sender,), summary, durable=True)
 

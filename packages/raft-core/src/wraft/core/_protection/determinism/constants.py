@@ -36,9 +36,9 @@ def calls_behind(
                 used = [(owner, node.id)]
             elif isinstance(node, ast.ImportFrom):
                 origin = resolve_name("." * node.level + (node.module or ""), owner.__package__)
-                names = (one.name for one in node.names if (one.asname or one.name) == variable)
-                used = [(sys.modules.get(origin), one) for one in names]
-            todo += [one for one in used if one not in todo]
+                names = (alias.name for alias in node.names if (alias.asname or alias.name) == variable)
+                used = [(sys.modules.get(origin), name) for name in names]
+            todo += [name for name in used if name not in todo]
     return calls
 
 
@@ -53,9 +53,9 @@ def _definitions(module: ModuleType) -> dict[str, tuple[ast.AST, ...]]:
                 case ast.ClassDef() | ast.FunctionDef():
                     names = [statement.name]
                 case ast.ImportFrom():
-                    names = [one.asname or one.name for one in statement.names]
+                    names = [alias.asname or alias.name for alias in statement.names]
                 case ast.Assign(targets=[target, *_]) | ast.AnnAssign(target=target):
-                    names = [one.id for one in ast.walk(target) if isinstance(one, ast.Name)]
+                    names = [node.id for node in ast.walk(target) if isinstance(node, ast.Name)]
                 case _:
                     continue
             found |= dict.fromkeys(names, tuple(_evaluated(statement)))

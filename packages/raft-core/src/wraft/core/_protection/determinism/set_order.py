@@ -88,7 +88,7 @@ def other_order(watch: Watch, only: str | None = None) -> Iterator[dict[str, Non
 
 def _functions(watch: Watch) -> Iterator[FunctionType]:
     """Yield the functions that have run and are reachable through modules and classes."""
-    namespaces = {id(one): one for one in watch.ran.values()}.values()
+    namespaces = {id(function): function for function in watch.ran.values()}.values()
     modules = {namespace.get("__name__") for namespace in namespaces}
 
     def may_have_run(value: object) -> bool:
@@ -120,8 +120,8 @@ def _compile(file: str, source: str) -> dict[tuple[str, int], CodeType]:
 
     def link(code: CodeType) -> CodeType:
         # Embedding the object as a constant avoids adding a name to the user's module.
-        constants = [link(one) if isinstance(one, CodeType) else one for one in code.co_consts]
-        constants = [_run if type(one) is str and one == _PLACEHOLDER else one for one in constants]
+        constants = [link(constant) if isinstance(constant, CodeType) else constant for constant in code.co_consts]
+        constants = [_run if type(constant) is str and constant == _PLACEHOLDER else constant for constant in constants]
         linked = code.replace(co_consts=tuple(constants))
         if code.co_name != "<lambda>":  # Several lambdas can share a line.
             found[code.co_qualname, code.co_firstlineno] = linked

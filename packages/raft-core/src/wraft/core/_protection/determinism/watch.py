@@ -258,9 +258,9 @@ def _name_of(function: Any) -> str:
 def _globals_of(code: CodeType) -> tuple[tuple[str, int | None], ...]:  # pragma: no cover
     """Return the global variables that this code uses, each with its first line."""
     lines: dict[str, int | None] = {}
-    for one in dis.get_instructions(code):
-        if one.opname.endswith("_GLOBAL") and one.positions is not None:
-            lines.setdefault(one.argval, one.positions.lineno)
+    for instruction in dis.get_instructions(code):
+        if instruction.opname.endswith("_GLOBAL") and instruction.positions is not None:
+            lines.setdefault(instruction.argval, instruction.positions.lineno)
     return tuple(lines.items())
 
 

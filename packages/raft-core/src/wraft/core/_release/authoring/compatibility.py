@@ -77,7 +77,7 @@ def check_migration(releases: Sequence[Loaded], release: Loaded, say: Say) -> No
     number = release.number
     new = release.state
     kind = type(release.state)
-    earlier = [one for one in reversed(releases) if one.number < number]
+    earlier = [release for release in reversed(releases) if release.number < number]
     for old in earlier:
         _compare_types(old.state, new)
         _compare_enums(old.state, new)
@@ -134,8 +134,8 @@ def check_app_name(name: str, kind: type) -> None:
 
 def _latest(releases: Sequence[Loaded], before: int) -> list[Loaded]:
     """Return the release that precedes a number. Merged branches may each have one."""
-    number = max((one.number for one in releases if one.number < before), default=0)
-    return [one for one in releases if one.number == number]
+    number = max((release.number for release in releases if release.number < before), default=0)
+    return [release for release in releases if release.number == number]
 
 
 def _compare_routes(old: Loaded, previous: Loaded, new: Loaded, say: Say) -> None:
@@ -147,7 +147,7 @@ def _compare_routes(old: Loaded, previous: Loaded, new: Loaded, say: Say) -> Non
         return
     if not (hasattr(previous.state, "migrate") or hasattr(new.state, "migrate")):
         return
-    first, second = (StateDecoder(type(one.state), one.number) for one in (previous, new))
+    first, second = (StateDecoder(type(release.state), release.number) for release in (previous, new))
     for data, _ in _states(old.state):
         try:
             direct = second.decode(data, old.number)
@@ -326,7 +326,7 @@ def _commands(kind: Any) -> Iterator[tuple[Any, bool]]:
             command = decode_builtins(data)
             if optional and isinstance(command, dict):
                 yield example | command, is_valid  # A made-up value may equal the default.
-                command = {name: one for name, one in command.items() if name not in optional}
+                command = {name: argument for name, argument in command.items() if name not in optional}
             yield command, is_valid
 
 
@@ -384,7 +384,7 @@ def _states(empty: Any) -> Iterator[tuple[bytes, bool]]:
         yield empty.snapshot(), True
         return
     yield msgpack.encode(empty), True
-    yield from (_encode(one, type(empty)) for one in _examples(inspect.type_info(type(empty))))
+    yield from (_encode(example, type(empty)) for example in _examples(inspect.type_info(type(empty))))
 
 
 def _encode(example: Any, kind: Any) -> tuple[bytes, bool]:
@@ -404,10 +404,10 @@ def _examples(kind: inspect.Type, above: tuple[type, ...] = ()) -> list[Any]:
         case inspect.Metadata():
             return _examples(kind.type, above)
         case inspect.UnionType():
-            return [one for part in kind.types for one in _examples(part, above)]
+            return [example for part in kind.types for example in _examples(part, above)]
         case inspect.CollectionType():
             length = kind.min_length or 1
-            return [[one] * length for one in _examples(kind.item_type, above)] or [[]]
+            return [[example] * length for example in _examples(kind.item_type, above)] or [[]]
         case inspect.TupleType():
             return _rows([_examples(part, above) for part in kind.item_types])
         case inspect.DictType():
@@ -450,7 +450,7 @@ def _scalars(kind: inspect.Type) -> list[Any]:
             return [next((limit for limit in limits if limit is not None), usual)]
         case inspect.StrType():
             texts = [letter * (kind.min_length or 1) for letter in "a1A"]
-            return [next((one for one in texts if re.search(kind.pattern or "", one)), texts[0])]
+            return [next((text for text in texts if re.search(kind.pattern or "", text)), texts[0])]
         case inspect.DateTimeType():
             return ["2000-01-01T00:00:00" + ("" if kind.tz is False else "Z")]
     return [_PLAIN.get(type(kind))]

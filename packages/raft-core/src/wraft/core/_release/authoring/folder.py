@@ -23,13 +23,13 @@ class ReleaseFolders:
 
     def packages(self) -> list[Path]:
         """Return the packages that have a release."""
-        return [one.parent for one in self._source.glob(f"*/{RELEASES}") if releases_in(one)]
+        return [folder.parent for folder in self._source.glob(f"*/{RELEASES}") if releases_in(folder)]
 
     def files(self) -> dict[str, str]:
         """Return the files of all releases."""
         found = sorted(self._source.rglob("*.py"))
         paths = {path.relative_to(self._source).as_posix(): path for path in found}
-        return {one: paths[one].read_text("utf-8") for one in filter(_FILE.fullmatch, paths)}
+        return {name: paths[name].read_text("utf-8") for name in filter(_FILE.fullmatch, paths)}
 
     def is_lost(self, file: str) -> bool:
         """Whether this file belongs to a release that is missing, and was not discarded."""
@@ -45,7 +45,7 @@ class ReleaseFolders:
     def discard(self, patterns: Sequence[str], say: Say) -> None:
         """See ``discard_releases``."""
         manifests = sorted(self._source.glob(f"*/{RELEASES}/*/__init__.py"))
-        discard_releases([one.parent for one in manifests], patterns, say)
+        discard_releases([manifest.parent for manifest in manifests], patterns, say)
 
 
 def discard_releases(copies: Sequence[Path], patterns: Sequence[str], say: Say) -> None:
@@ -54,7 +54,7 @@ def discard_releases(copies: Sequence[Path], patterns: Sequence[str], say: Say) 
     :raises ReleaseError: a pattern matches none
     """
     for pattern in patterns:
-        if not (found := [one for one in copies if fnmatch(one.name, pattern) and one.exists()]):
+        if not (found := [copy for copy in copies if fnmatch(copy.name, pattern) and copy.exists()]):
             raise ReleaseError(f"--discard {pattern}: there is no release with this name")
         for copy in found:
             names = sorted({*discarded_in(copy.parent), copy.name})
@@ -86,5 +86,5 @@ def discarded_in(folder: Path) -> list[str]:
     """Return the names of the releases that were deliberately deleted from a folder."""
     path = folder / _DISCARDED
     return (
-        [one[0] for one in RELEASE_NAME.finditer(path.read_text("utf-8"))] if path.is_file() else []
+        [match[0] for match in RELEASE_NAME.finditer(path.read_text("utf-8"))] if path.is_file() else []
     )

@@ -63,8 +63,8 @@ def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> N
         _check_not_renamed(state, copies_in(folder, home))
     amends = _edited(releases, may_be_edited=mode == "amend")
     saved = {
-        copy.folder.name: Loaded(one.number, _load(copy, f"Release {copy.folder.name}"))
-        for one, copy in releases.copies.items()
+        copy.folder.name: Loaded(release.number, _load(copy, f"Release {copy.folder.name}"))
+        for release, copy in releases.copies.items()
     }
     earlier = list(saved.values())
     check_branches(
@@ -255,7 +255,7 @@ class _Globals:
         variables = dict(vars(module))
         for key, value in vars(module).items():
             if isinstance(value, type) and value.__module__ == module.__name__:
-                variables |= {f"{key}.{inner}": one for inner, one in vars(value).items()}
+                variables |= {f"{key}.{inner}": attribute for inner, attribute in vars(value).items()}
         found = {}
         for key, value in variables.items():
             if "__" in key:
@@ -280,7 +280,7 @@ class _Globals:
             elif type(value) in SIMPLE or isinstance(value, Decimal):
                 found.append(repr(value))
             elif isinstance(value, set | frozenset):
-                found += sorted(repr(one) if type(one) in SIMPLE else "" for one in value)
+                found += sorted(repr(item) if type(item) in SIMPLE else "" for item in value)
             elif isinstance(value, tuple) or id(value) not in seen:  # Python may merge tuples.
                 seen.add(id(value))
                 parts = parts_of(value)

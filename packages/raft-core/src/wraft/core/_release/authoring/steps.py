@@ -90,7 +90,7 @@ def check_steps(kind: type, number: int, earlier: Sequence[tuple[int, type]]) ->
             if step.is_range:
                 _check_not_extended(kind, hook, step, earlier)
     previous = [old for version, old in earlier if version == earlier[0][0]]
-    converted_commands = any(hasattr(one, "migrate_command") for one in previous)
+    converted_commands = any(hasattr(release, "migrate_command") for release in previous)
     if converted_commands and not hasattr(kind, "migrate_command"):
         raise ReleaseError(
             "`migrate_command` was removed, but timers and clients may have commands of release "

@@ -255,8 +255,8 @@ class Corruptions(Actor):
     def _in_doubt(self) -> list[Driver]:
         """Return the running members whose replay differs."""
         members = self._cluster.members.values()
-        drivers = [one.driver for one in members if one.running and one.driver]
-        return [one for one in drivers if one.corruption.comparison().replay_differs]
+        drivers = [member.driver for member in members if member.running and member.driver]
+        return [driver for driver in drivers if driver.corruption.comparison().replay_differs]
 
     def accept_replays(self) -> None:
         """Accept the replay of each member that is in doubt, as an operator would."""

@@ -175,7 +175,7 @@ class Partitions(Actor):
         """Block these links instead of the current ones."""
         self._cluster.network.unblock(self.blocked)
         self.blocked = links
-        self._cluster.record("partition", *(f"{one}>{other}" for one, other in links))
+        self._cluster.record("partition", *(f"{link}>{other}" for link, other in links))
         self._cluster.network.block(links)
 
     def end_later(self, rng: Random) -> None:
@@ -207,7 +207,7 @@ class Partitions(Actor):
                 return [link for link in links if link[0] in side]
             return links
         if kind < 0.75:
-            links = [(one, other) for one in names for other in names if one != other]
+            links = [(name, other) for name in names for other in names if name != other]
             return rng.sample(links, rng.randint(1, max(1, len(links) // 2)))
         one, other = rng.sample(names, 2)
         return [(one, other), (other, one)]
@@ -251,4 +251,4 @@ class Partitions(Actor):
 
 def links_between(side: Collection[NodeId], names: Collection[NodeId]) -> list[Link]:
     """Return the links between these members and all others, in both directions."""
-    return [(one, other) for one in names for other in names if (one in side) != (other in side)]
+    return [(name, other) for name in names for other in names if (name in side) != (other in side)]

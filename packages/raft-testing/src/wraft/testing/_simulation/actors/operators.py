@@ -107,7 +107,7 @@ class Updates(Actor):
     def have_switched(self) -> bool:
         """Whether the newest release applies the commands on all members."""
         members = self._cluster.members.values()
-        return all(isinstance(one.ledger, PROGRAMS[-1]) for one in members if one.running)
+        return all(isinstance(member.ledger, PROGRAMS[-1]) for member in members if member.running)
 
     def able_member(self) -> NodeId | None:
         """Return a voter that can apply the whole log; None if there is none.
@@ -193,6 +193,6 @@ def _stop_others(cluster: SimulatedCluster, program: type[FirstProgram]) -> None
 def _newest_release(cluster: SimulatedCluster) -> int:
     """Return the number of the newest release in any member's log."""
     members = cluster.members.values()
-    stored = [one for member in members for _, one in member.storage.durable.configurations()]
+    stored = [configuration for member in members for _, configuration in member.storage.durable.configurations()]
     current = [member.raft.configuration for member in members if member.raft]
-    return max(one.release.number for one in stored + current if one.release)
+    return max(configuration.release.number for configuration in stored + current if configuration.release)

@@ -166,8 +166,8 @@ class EmbeddedHost:
             lock = await self._tab.other_tabs.lock()
             try:
                 # No tab runs the member of an old link: `join` follows it to the new one.
-                for one in *store.earlier(), store:
-                    await delete_cluster(one.area, one.browser, one.app, one.name)
+                for old in *store.earlier(), store:
+                    await delete_cluster(old.area, old.browser, old.app, old.name)
             finally:
                 lock.release()
 
@@ -320,7 +320,7 @@ class _EmbeddedDocument(Document):
             return
         regions: tuple[Region, ...] = "messages", "old-version", "bar"
         foot = _div("class", "foot" if bar else "foot dialogs-only")
-        foot.append(*(_div("data-region", one) for one in regions))
+        foot.append(*(_div("data-region", region) for region in regions))
         sheet = CSSStyleSheet.new()
         sheet.replaceSync("".join(map(_static, ("shell.css", "member.css", "guest.css"))))
         self._host = window.document.createElement("wraft-bar")

@@ -66,7 +66,7 @@ class DailyVersions:
                 if not is_empty(contents, make_state()):
                     text = encode_file(self._app, contents)
                     self.add(text)
-                    self.remove(one for one in items[:1] if self.read(one) == text)
+                    self.remove(item for item in items[:1] if self.read(item) == text)
         self.trim()
 
     def keep(self, contents: Contents) -> None:
@@ -81,7 +81,7 @@ class DailyVersions:
         prefix = self._prefixes()[0]
         packed = zlib.compress(text.encode()).decode("latin-1")
         items = (f"{prefix}{second}" for second in count(round(time.time())))
-        self._area.setItem(next(one for one in items if not self._area.getItem(one)), packed)
+        self._area.setItem(next(item for item in items if not self._area.getItem(item)), packed)
 
     def remove(self, items: Iterable[str]) -> None:
         for item in items:

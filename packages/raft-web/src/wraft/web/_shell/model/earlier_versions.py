@@ -119,7 +119,7 @@ class EarlierVersions:
         self.store = store
         self.missing = missing
         self.daily = DailyVersions(
-            store.area, store.app, lambda: [one.name for one in (store, *store.earlier())]
+            store.area, store.app, lambda: [candidate.name for candidate in (store, *store.earlier())]
         )
         self._scheduler = scheduler
         self._make_state = make_state
@@ -240,9 +240,9 @@ class EarlierVersions:
     def _store_version(self, version: Version) -> bool:
         """Store a version unless it is a duplicate, and return whether it is now stored."""
         stored = _stored_versions(self.store)
-        same = [one for one in stored if one.text == version.text]
+        same = [other for other in stored if other.text == version.text]
         if version.source == "journal":  # Pending changes wait for it, so its source must be kept.
-            same = [one for one in same if one.source == "journal" and one.reason == version.reason]
+            same = [other for other in same if other.source == "journal" and other.reason == version.reason]
         if same:
             return True
         if len(stored) < MAX_VERSIONS:

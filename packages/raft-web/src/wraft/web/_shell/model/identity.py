@@ -161,7 +161,7 @@ class Directory:
     def find(self, name: str) -> Profile | None:
         """Return a person with this name, ignoring case."""
         wanted = name.casefold()
-        return next((one for one in self.profiles.values() if one.name.casefold() == wanted), None)
+        return next((profile for profile in self.profiles.values() if profile.name.casefold() == wanted), None)
 
     def name_of(self, person: str, default: str = "") -> str:
         """Return a person's chosen name, else `default`, else a generated name or "Somebody"."""
@@ -222,7 +222,7 @@ class Identity:
     def candidates(self) -> list[Profile]:
         """Return the other listed people by name, unless the user has a name here."""
         listed = () if self.profile.chosen else self.directory.profiles.values()
-        return sorted(listed, key=lambda one: one.name.casefold())
+        return sorted(listed, key=lambda profile: profile.name.casefold())
 
     def rename(self, name: str, colour: int) -> None:
         """Change the name and the colour of this browser's own person."""

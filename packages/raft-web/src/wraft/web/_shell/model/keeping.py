@@ -80,11 +80,11 @@ class Keeping:
         keepers = self.transport.keepers
         may_decide = status.leader == status.node_id and has_data(status) and not status.closed
         is_due = may_decide and self._storing is None and time.monotonic() >= self._next_attempt
-        lacks_copy = any(one.keeper_id not in status.keepers for one in keepers)
+        lacks_copy = any(keeper.keeper_id not in status.keepers for keeper in keepers)
         # Without their majority, an empty copy could get no vote, and would only hide the loss.
         voting = [voter for voter in status.voters if is_keeper(voter)]
-        can_commit = not voting or 2 * sum(one.keeper_id in voting for one in keepers) > len(voting)
-        is_possible = is_due and lacks_copy and can_commit and all(one.connected for one in keepers)
+        can_commit = not voting or 2 * sum(keeper.keeper_id in voting for keeper in keepers) > len(voting)
+        is_possible = is_due and lacks_copy and can_commit and all(keeper.connected for keeper in keepers)
         if is_possible and self._is_used(status):
             self._next_attempt = time.monotonic() + RETRY_INTERVAL
             self._start()
@@ -97,14 +97,14 @@ class Keeping:
 
     def is_storing(self, status: Status) -> bool:
         """Whether a copy is being stored, or is about to be. Until then, a link would not work."""
-        has_failed = self.error or any(one.error for one in self.transport.keepers)
+        has_failed = self.error or any(keeper.error for keeper in self.transport.keepers)
         is_expected = time.monotonic() < self._invited_at + STORE_TIME and not has_failed
         return self._storing is not None or (is_expected and not status.keepers)
 
     def is_out_of_reach(self, status: Status) -> bool:
         """Whether keepers vote, but too few of them are connected to say what they have."""
         keepers = self.transport.keepers
-        return bool(status.keepers) and 2 * sum(one.connected for one in keepers) <= len(keepers)
+        return bool(status.keepers) and 2 * sum(keeper.connected for keeper in keepers) <= len(keepers)
 
     def is_gone(self, status: Status, *, has_waited: bool) -> bool:
         """Whether a majority of the keepers says that it no longer has this device's copy.
@@ -113,8 +113,8 @@ class Keeping:
         """
         keepers = self.transport.keepers
         is_stranded = has_waited and not status.peers.other_clusters
-        ids = [one.keeper_id for one in keepers if one.connected]
-        lacking = sum(one is None or (is_stranded and one not in status.keepers) for one in ids)
+        ids = [keeper.keeper_id for keeper in keepers if keeper.connected]
+        lacking = sum(keeper_id is None or (is_stranded and keeper_id not in status.keepers) for keeper_id in ids)
         waits = status.leader is None and status.error is None
         return bool(status.keepers) and waits and 2 * lacking > len(keepers)
 
@@ -122,7 +122,7 @@ class Keeping:
     def is_unreachable(self) -> bool:
         """Whether no keeper is connected, although there has been time to connect."""
         has_waited = time.monotonic() - self._started >= CONNECT_TIME
-        return has_waited and not any(one.connected for one in self.transport.keepers)
+        return has_waited and not any(keeper.connected for keeper in self.transport.keepers)
 
     def _start(self, *, replace: bool = False) -> None:
         async def store() -> None:

@@ -105,7 +105,7 @@ def choose_kind(store: ClusterStore) -> None:
 def has_newer_link(store: ClusterStore) -> bool:
     """Whether this browser has opened a successor. Any holder of the key can have made that."""
     secret = _secret_of(store.key)
-    return any(secret in one.load(LINK_NOTES, _Notes).earlier for one in store.others())
+    return any(secret in other.load(LINK_NOTES, _Notes).earlier for other in store.others())
 
 
 class LinkRotation:
@@ -276,7 +276,7 @@ class LinkRotation:
         if CLOSED in admin.metadata:  # An earlier attempt may be using its key already.
             return
         deadline = time.monotonic() + _TIMEOUT  # The next check must include pending changes.
-        while any(one.error is None for one in node.host.queued) and time.monotonic() < deadline:  # noqa: ASYNC110  (the queue has no event)
+        while any(queued.error is None for queued in node.host.queued) and time.monotonic() < deadline:  # noqa: ASYNC110  (the queue has no event)
             await asyncio.sleep(_SETTLE_DELAY)
         try:  # The new link starts from a snapshot, and the old one cannot be reopened.
             await admin.backup(timeout=_TIMEOUT)
@@ -317,7 +317,7 @@ class LinkRotation:
             self.note_predecessors(metadata)
             related = self._related()
             self._identity.inherit(related)
-            self.left_behind = [one for one in related if self._has_changes(one)]
+            self.left_behind = [other for other in related if self._has_changes(other)]
             self._start("adopt", lambda: self._adopt_all(related))
 
     def note_predecessors(self, metadata: Mapping[str, bytes]) -> None:
@@ -329,7 +329,7 @@ class LinkRotation:
 
     def _related(self) -> list[ClusterStore]:
         """Return the predecessors that this browser has, newest first, and then the forks."""
-        others = {_secret_of(one.key): one for one in self._store.others()}
+        others = {_secret_of(other.key): other for other in self._store.others()}
         ours = self.notes.earlier
         related = [others.pop(secret) for secret in ours if secret in others]
         for other in others.values():
@@ -381,7 +381,7 @@ class LinkRotation:
         pairs = [f"{_mask(secret, new.key, n)}:{who}" for n, (secret, who) in enumerate(earlier)]
         proofs = " ".join(pairs[:_MAX_EARLIER]).encode("latin-1")
         people = people_in(self._identity.directory.metadata).items()
-        metadata = {person: json.encode(one) for person, one in people} | {EARLIER: proofs}
+        metadata = {person: json.encode(profile) for person, profile in people} | {EARLIER: proofs}
         await self._store.flush()
         await new.recover()
         await Ownership(new).create()

@@ -102,18 +102,18 @@ class People:
     def others(self) -> tuple[Person, ...]:
         """The others who are here now, by name. A person's last active device counts."""
         people = {
-            one.person: Person(
-                one.person, one.name, css_colour(one.colour), one.activity, one.has_name
+            device.person: Person(
+                device.person, device.name, css_colour(device.colour), device.activity, device.has_name
             )
-            for one in sorted(self.devices.values(), key=lambda one: one.number)
-            if one.person != self.profile.id
+            for device in sorted(self.devices.values(), key=lambda one: one.number)
+            if device.person != self.profile.id
         }
-        return tuple(sorted(people.values(), key=lambda one: (one.name.casefold(), one.id)))
+        return tuple(sorted(people.values(), key=lambda person: (person.name.casefold(), person.id)))
 
     @property
     def devices(self) -> dict[str, Announcement]:
         """The latest announcement of each other member that is here."""
-        return {member: one for member, one in self._known.items() if member in self._here}
+        return {member: device for member, device in self._known.items() if member in self._here}
 
     def person_at(self, member: str) -> str:
         """Return the id of a member's person, or the member's own if it has announced none."""
@@ -208,7 +208,7 @@ class People:
 
     def _avoid_colour(self, taken: int) -> None:
         """Switch colours if the generated one is taken by someone who arrived earlier."""
-        colours = {one.colour for one in self._known.values()}
+        colours = {device.colour for device in self._known.values()}
         free = [colour for colour in range(len(COLOURS)) if colour not in colours]
         if taken == self.profile.colour and free:
             self.set_profile(replace(self.profile, colour=secrets.choice(free)))
@@ -311,10 +311,10 @@ class Presence:
         self._is_publishing = False
 
     def _on_change(self) -> None:
-        self.names.learn({member: one.name for member, one in self.people.devices.items()})
+        self.names.learn({member: device.name for member, device in self.people.devices.items()})
         self._scheduler.refresh_app()
         # Activities change often, and the bar does not show them.
         everybody = self.people.me, *self.people.others
-        if (shown := [(one.name, one.colour) for one in everybody]) != self._shown:
+        if (shown := [(person.name, person.colour) for person in everybody]) != self._shown:
             self._shown = shown
             self._scheduler.redraw()

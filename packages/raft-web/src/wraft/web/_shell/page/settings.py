@@ -43,10 +43,10 @@ class Settings(msgspec.Struct, frozen=True):
         introducers = (self.introducer,) if isinstance(self.introducer, str) else self.introducer
         if not introducers:
             raise ValueError("introducer: the list must have at least one address")
-        for one in introducers:
-            if not _PATH.fullmatch(one) and not is_introducer_address(one):
+        for introducer in introducers:
+            if not _PATH.fullmatch(introducer) and not is_introducer_address(introducer):
                 raise ValueError(
-                    f"introducer: {one!r} must be a path, like /v1, or {ADDRESS_DESCRIPTION}"
+                    f"introducer: {introducer!r} must be a path, like /v1, or {ADDRESS_DESCRIPTION}"
                 )
         for host in self.hosts:
             if not _HOST.fullmatch(host):
@@ -78,10 +78,10 @@ class Settings(msgspec.Struct, frozen=True):
 
     def _check_keepers(self) -> None:
         keepers = self.keepers
-        for one in keepers:
-            if not _WEBSOCKET.fullmatch(one):
+        for keeper in keepers:
+            if not _WEBSOCKET.fullmatch(keeper):
                 raise ValueError(
-                    f"keepers: {one!r} must be a path, like /keeper/v1, or a URL that starts with "
+                    f"keepers: {keeper!r} must be a path, like /keeper/v1, or a URL that starts with "
                     "wss://"
                 )
         if len(set(keepers)) != len(keepers) or (keepers and len(keepers) % 2 == 0):

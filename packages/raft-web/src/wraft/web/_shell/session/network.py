@@ -55,9 +55,9 @@ class Network:
         """Without WebRTC, devices meet at the keepers instead."""
         if self._document.has_webrtc() or self.keepers is None:
             return str(self.direct.introducer_state)
-        if any(one.connected for one in self.keepers.keepers):
+        if any(keeper.connected for keeper in self.keepers.keepers):
             return "joined"
-        return "lost" if any(one.error for one in self.keepers.keepers) else "connecting"
+        return "lost" if any(keeper.error for keeper in self.keepers.keepers) else "connecting"
 
     def error(self, status: Status) -> str:
         """Say why other devices cannot connect; "" if nothing fails."""

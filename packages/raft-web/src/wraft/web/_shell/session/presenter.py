@@ -339,7 +339,7 @@ class Presenter:
             replaced_by=room.presence.names.get(link.initiator or ""),
             is_changing_kind=link.is_changing_kind,
             has_left_behind=bool(link.left_behind),
-            has_old_version=any(one.source == "journal" for one in versions),
+            has_old_version=any(version.source == "journal" for version in versions),
             offers_new_link=link.notes.offers,
             link_error=link.error,
             awaits_keepers=link.awaits_keepers,

@@ -369,7 +369,7 @@ class MemberRoom(BaseRoom):
     def send_message(self, data: bytes, to: str | None = None) -> None:
         """Send data to all others, or to the devices of one person."""
         devices = self.presence.people.devices if to else {}
-        members: list[str | None] = [key for key, one in devices.items() if one.person == to]
+        members: list[str | None] = [key for key, device in devices.items() if device.person == to]
         for member in members or [to]:  # A bot is addressed by its member's id.
             self._node.send_message(data, member)
 

@@ -137,10 +137,10 @@ class MemberRunner:
         transport = network.direct
         keepers = network.keepers
         storage = store.open(member, on_lost=self._on_storage_lost)
-        parts = [one for one in (transport if document.has_webrtc() else None, keepers) if one]
+        parts = [part for part in (transport if document.has_webrtc() else None, keepers) if part]
         for part in parts:
             part.schedule_yield = partial(asyncio.get_running_loop().call_later, _YIELD_DELAY)
-        self._on_close = [one.leave for one in parts]
+        self._on_close = [part.leave for part in parts]
         if isinstance(storage, LocalStorage):
             self._on_close.append(storage.stop)  # last, so that its mark is behind all records
         state = page.make_state()

@@ -309,7 +309,7 @@ class ClusterStore:
 
     def others(self) -> list[ClusterStore]:
         """Return the other clusters that this browser has opened, or has typed something for."""
-        keys = {one.key for one in bookmarks_of(self.area, self.app).values()}
+        keys = {bookmark.key for bookmark in bookmarks_of(self.area, self.app).values()}
         keys.update(_submitted(self.area, self.app).values())
         return [self.with_key(key) for key in sorted(keys - {self.key})]
 
@@ -340,7 +340,7 @@ class ClusterStore:
 
     def earlier(self) -> list[ClusterStore]:
         """Return the clusters from which this device has moved to this one."""
-        return [one for one in self.others() if one.newest_key() == self.key]
+        return [other for other in self.others() if other.newest_key() == self.key]
 
     def move_to(self, new: ClusterStore, *, hide: bool = False) -> None:
         """Let `new` take this cluster's place. Raises `StorageFull`.
@@ -495,12 +495,12 @@ async def stored_clusters(area: Area, browser: Browser, app: str) -> list[Stored
         with suppress(msgspec.MsgspecError):
             link = JsonDecoder(ViewLink).decode(area.getItem(item))
             found.append(StoredCluster(link.name, None, link))
-    return sorted(found, key=lambda one: (-(one.bookmark.used if one.bookmark else 0), one.name))
+    return sorted(found, key=lambda cluster: (-(cluster.bookmark.used if cluster.bookmark else 0), cluster.name))
 
 
 def last_bookmark(area: Area, app: str) -> Bookmark | None:
     """Return the bookmark of the cluster that was used last, or None if there is no bookmark."""
-    return max(bookmarks_of(area, app).values(), key=lambda one: one.used, default=None)
+    return max(bookmarks_of(area, app).values(), key=lambda bookmark: bookmark.used, default=None)
 
 
 async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> None:

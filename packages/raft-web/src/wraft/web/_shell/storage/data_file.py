@@ -61,7 +61,7 @@ def encode_file(app: str, contents: Contents, kind: Kind = Kind.DEVICES) -> str:
     state, timeline, metadata = contents
     # A malicious leader can set any numbers, but the file must open: it is the way to escape.
     now = timeline.now if 0 <= timeline.now <= _MAX_TIME else 0.0
-    timers = {n: one for n, one in timeline.timers.items() if 0 < n < 2**52 and isfinite(one.when)}
+    timers = {n: timer for n, timer in timeline.timers.items() if 0 < n < 2**52 and isfinite(timer.when)}
     next_timer = max(timeline.next_timer % 2**52, max(timers, default=0) + 1)
     head = app, releases_of(type(state)).number, kind, now, next_timer, timers, people_in(metadata)
     if isinstance(state, SnapshotState):

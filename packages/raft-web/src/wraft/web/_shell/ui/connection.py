@@ -102,18 +102,18 @@ def no_webrtc_notice(status: Status, noun: str) -> str:
 def keeper_notice(keeping: Keeping, status: Status, noun: str, *, is_gone: bool) -> str:
     """Say why a majority of the keepers stores no changes; "" if that is not known."""
     keepers = keeping.transport.keepers
-    is_closed = status.closed or any(one.is_closed for one in keepers)  # A banner says that.
+    is_closed = status.closed or any(keeper.is_closed for keeper in keepers)  # A banner says that.
     if not status.keepers or status.error is not None or is_closed:
         return ""
     if is_gone:
         return f"The server no longer has this {noun}. This device still has a copy."
-    errors = [one.error for one in keepers if one.error]
+    errors = [keeper.error for keeper in keepers if keeper.error]
     return errors[0] if 2 * len(errors) > len(keepers) else ""
 
 
 def unreachable_keeper_notice(keeping: Keeping, noun: str) -> str:
     silent = f"The server that stores this {noun} cannot be reached. This page tries again."
-    return next((one.error for one in keeping.transport.keepers if one.error), silent)
+    return next((keeper.error for keeper in keeping.transport.keepers if keeper.error), silent)
 
 
 def other_copy_question(noun: str) -> Question:

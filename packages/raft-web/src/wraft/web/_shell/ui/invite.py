@@ -194,10 +194,10 @@ class Invitation:
         radio = partial(h.input, type="radio", name="link", on_change=self._choose)
         labels = [
             h.label(
-                radio(value=one, checked=one == self._access, data_testid=f"link-to-{one}"),
-                " Edit link" if one == "edit" else " View-only link",
+                radio(value=access, checked=access == self._access, data_testid=f"link-to-{access}"),
+                " Edit link" if access == "edit" else " View-only link",
             )
-            for one in self._urls
+            for access in self._urls
         ]
         return h.div(labels, class_="kinds", role="radiogroup", aria_label="What the link allows")
 
@@ -406,14 +406,14 @@ def _progress(keeping: Keeping, status: Status, noun: str) -> str:
         return f"{step} Keep this page open."
     if not status.keepers:
         return "The server has no copy yet."
-    days = min((one.days for one in keepers if one.keeper_id and one.days), default=0)
+    days = min((keeper.days for keeper in keepers if keeper.keeper_id and keeper.days), default=0)
     unused = f"if nobody opens the edit link for {days} days"
     return f"The server deletes its copy of the {noun} {unused}." if days else ""
 
 
 def _storing_error(keeping: Keeping) -> str:
     failure = f"The last attempt failed: {error_text(keeping.error)}." if keeping.error else ""
-    return next((one.error for one in keeping.transport.keepers if one.error), failure)
+    return next((keeper.error for keeper in keeping.transport.keepers if keeper.error), failure)
 
 
 def keep_command(
@@ -445,9 +445,9 @@ def process_text(status: Status, noun: str) -> str:
     """
     members = {*status.voters, *status.learners} & set(status.connected)
     found = [
-        one
-        for one in members
-        if not is_keeper(one) and status.peers.voter_priorities.get(one, 0) >= STABLE
+        member
+        for member in members
+        if not is_keeper(member) and status.peers.voter_priorities.get(member, 0) >= STABLE
     ]
     if not found:
         return ""

@@ -325,8 +325,8 @@ def _introducer_rows(best: str, introducers: Sequence[IntroducerStatus]) -> Iter
         yield "introducer-state", "Introducer", f"{text}: {error}" if error else text
         return
     yield "introducer-state", "Introducer", f"{text} (one is enough)" if best == "joined" else text
-    for number, one in enumerate(introducers, 1):
-        address = one.address.partition("://")[2]
-        state = "cannot be reached" if one.state == "lost" else _INTRODUCER[one.state]
-        reason = f": {one.error}" if one.state == "refused" else ""
+    for number, introducer in enumerate(introducers, 1):
+        address = introducer.address.partition("://")[2]
+        state = "cannot be reached" if introducer.state == "lost" else _INTRODUCER[introducer.state]
+        reason = f": {introducer.error}" if introducer.state == "refused" else ""
         yield f"introducer-{number}", f"Introducer {number}", f"{address}: {state}{reason}"

@@ -40,7 +40,7 @@ def choice(label: str, hint: str, **radio: object) -> h.Element:
 
 def more_view(*lines: str) -> h.Child:
     """Return the lines that few people need, folded away behind "More"."""
-    paragraphs = [h.p(one) for one in lines if one]
+    paragraphs = [h.p(text) for text in lines if text]
     return bool(paragraphs) and h.details(
         h.summary("More"), paragraphs, class_="more", data_testid="more"
     )
@@ -109,12 +109,12 @@ class MessageBar:
     def view(self) -> h.Element:
         lines = [
             h.p(
-                h.span(one.line),
-                button("Dismiss", "dismiss", partial(self.dismiss, one.text)),
-                class_=one.kind,
-                key=one.text,
+                h.span(message.line),
+                button("Dismiss", "dismiss", partial(self.dismiss, message.text)),
+                class_=message.kind,
+                key=message.text,
             )
-            for one in self.messages
+            for message in self.messages
         ]
         return h.div(
             lines, class_="messages", role="alert", hidden=not lines, data_testid="message"
@@ -158,7 +158,7 @@ class ConfirmDialog:
     ) -> bool:
         """Show `question`, and return whether the user chooses `yes`."""
         answer: asyncio.Queue[bool] = asyncio.Queue()
-        on_confirm, on_cancel = (partial(answer.put_nowait, one) for one in (True, False))
+        on_confirm, on_cancel = (partial(answer.put_nowait, value) for value in (True, False))
         self.ask(
             Question(question, (), yes, "Cancel", is_destructive=is_destructive),
             on_confirm,

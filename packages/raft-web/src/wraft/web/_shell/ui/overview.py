@@ -81,7 +81,7 @@ class Overview:
     async def show(self) -> None:
         """Show the overview, unless the user enters a cluster while the stored ones are read."""
         self._stored = await self._clusters()
-        self._old_links = [one for one in self._stored if self._is_old_link(one)]
+        self._old_links = [cluster for cluster in self._stored if self._is_old_link(cluster)]
         if not self._entered:
             self._document.show("overview", self._view)
             self._document.show_screen("overview")
@@ -93,7 +93,7 @@ class Overview:
 
     def _view(self) -> h.Child:
         noun = self._document.settings.noun
-        rows = [self._row(one) for one in self._stored if one not in self._old_links]
+        rows = [self._row(cluster) for cluster in self._stored if cluster not in self._old_links]
         old_links = bool(self._old_links) and h.details(
             h.summary("Old links", data_testid="old-links"),
             h.ul(map(self._row, self._old_links), class_="rows"),
@@ -141,12 +141,12 @@ class Overview:
             choice(
                 *texts,
                 name="durability",
-                value=one,
-                checked=one is self._durability,
+                value=durability,
+                checked=durability is self._durability,
                 on_change=self._select,
-                data_testid=f"durability-{one}",
+                data_testid=f"durability-{durability}",
             )
-            for one, texts in _DURABILITIES.items()
+            for durability, texts in _DURABILITIES.items()
         ]
         has_choice = bool(self._document.settings.keepers)
         return h.div(
@@ -296,7 +296,7 @@ class Overview:
     async def _clusters(self, name: str | None = None) -> list[StoredCluster]:
         """Return all stored clusters, or only this one."""
         found = await stored_clusters(self._area, self._browser, self._document.settings.name)
-        return [one for one in found if name in (None, one.name)]
+        return [cluster for cluster in found if name in (None, cluster.name)]
 
     def _title(self, cluster: StoredCluster) -> str:
         link = cluster.bookmark or cluster.view_link

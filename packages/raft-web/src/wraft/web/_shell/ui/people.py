@@ -54,9 +54,9 @@ class PeopleBar:
         others = self._people.others
         # One that is left over needs no more space than "+1".
         count = len(others) if len(others) <= MAX_SHOWN + 1 else MAX_SHOWN
-        items = [_item(initials(one.name), one.name, _colour(one.colour)) for one in others[:count]]
+        items = [_item(initials(other.name), other.name, _colour(other.colour)) for other in others[:count]]
         if rest := others[count:]:
-            items.append(_item(f"+{len(rest)}", ", ".join(one.name for one in rest)))
+            items.append(_item(f"+{len(rest)}", ", ".join(person.name for person in rest)))
         # Nobody knows the initials of a name that the page made up.
         short = initials(profile.name) if profile.chosen else "You"
         own = button(
@@ -86,14 +86,14 @@ class PeopleBar:
         is_arriving = not profile.name
         known = [
             button(
-                one.name,
+                candidate.name,
                 "known-person",
-                partial(self._pick, one),
+                partial(self._pick, candidate),
                 "",
-                style=_colour(css_colour(one.colour)),
-                key=one.id,
+                style=_colour(css_colour(candidate.colour)),
+                key=candidate.id,
             )
-            for one in self._identity.candidates()
+            for candidate in self._identity.candidates()
         ]
         is_listed = profile.id in self._identity.directory.profiles
         return h.form(
@@ -133,7 +133,7 @@ class PeopleBar:
             h.p(f"What you do in this {noun} will count as theirs. If not, choose another name."),
             h.p(
                 button(f"I am {name}", "confirm-person", confirm, "", disabled=is_early),
-                button("No", "reject-person", self._reject, "", on_mount=lambda one: one.focus()),
+                button("No", "reject-person", self._reject, "", on_mount=lambda element: element.focus()),
                 class_="buttons",
             ),
             key="question",
@@ -156,7 +156,7 @@ class PeopleBar:
         return button(f"I am not {profile.name}", "other-person", self._leave, kind)
 
     def _others(self) -> h.Element:
-        others = [h.li(one.name, style=_colour(one.colour)) for one in self._people.others]
+        others = [h.li(other.name, style=_colour(other.colour)) for other in self._people.others]
         return h.div(
             h.h3("Also here", id="raft-others"),
             h.ul(others, class_="people", aria_labelledby="raft-others"),

@@ -49,13 +49,13 @@ def describe_offer(status: Status, with_names: Callable[[str], str]) -> h.Child:
     else:
         why = _why(status)
         wait = _wait(status)
-    logs = {one: _facts(status, one) for one in _everyone(status)}
+    logs = {member: _facts(status, member) for member in _everyone(status)}
     rows = [
         h.li(
-            h.span(title_of(status, one).capitalize() or with_names(one), h.small(facts)),
-            one in newest and h.b("newest data", class_="best"),
+            h.span(title_of(status, member).capitalize() or with_names(member), h.small(facts)),
+            member in newest and h.b("newest data", class_="best"),
         )
-        for one, facts in logs.items()
+        for member, facts in logs.items()
     ]
     return (
         h.p(with_names(why), data_testid="new-cluster-why"),
@@ -68,8 +68,8 @@ def describe_offer(status: Status, with_names: Callable[[str], str]) -> h.Child:
 
 def newest_members(status: Status) -> set[str]:
     """Return the nodes whose data is as new as that of any connected member."""
-    logs = {one: _up_to_date(status, one) for one in _everyone(status)}
-    return {one for one, log in logs.items() if log == max(logs.values())}
+    logs = {member: _up_to_date(status, member) for member in _everyone(status)}
+    return {member for member, log in logs.items() if log == max(logs.values())}
 
 
 def _everyone(status: Status) -> tuple[str, ...]:
@@ -216,4 +216,4 @@ def _missing_voters(status: Status) -> set[str]:
 
 
 def _names(members: Collection[str]) -> str:
-    return ", ".join(sorted({"the server" if is_keeper(one) else one for one in members}))
+    return ", ".join(sorted({"the server" if is_keeper(member) else member for member in members}))

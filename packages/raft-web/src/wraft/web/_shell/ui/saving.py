@@ -44,23 +44,23 @@ class _Reach:
             electorates.append(set(status.configuration.outgoing))
         voters = {*status.voters, *status.configuration.outgoing}
         priorities = status.peers.voter_priorities
-        servers = {one for one in voters if is_keeper(one) or priorities.get(one, 0) >= STABLE}
+        servers = {voter for voter in voters if is_keeper(voter) or priorities.get(voter, 0) >= STABLE}
         behind = {*status.peers.lagging_members, *status.recovery.recovering_members}
         self.members = {*voters, *status.learners}
-        self.majority = max(len(one) // 2 + 1 for one in electorates)
-        self.missing = max(len(one) // 2 + 1 - len(one & here) for one in electorates)
+        self.majority = max(len(electorate) // 2 + 1 for electorate in electorates)
+        self.missing = max(len(electorate) // 2 + 1 - len(electorate & here) for electorate in electorates)
         """How many more voters this device would have to reach for a majority."""
         self.is_alone = all(map(is_keeper, status.connected))
         """No other device is connected. A keeper may be."""
         self.on_servers = bool(voters) and voters == servers
         """All voters are processes or keepers."""
         self.lacks_servers = any(
-            one <= servers and 2 * len(one & here) <= len(one) for one in electorates if one
+            electorate <= servers and 2 * len(electorate & here) <= len(electorate) for electorate in electorates if electorate
         )
         """The old or the new voters are such servers, and no majority of them is connected."""
         self.voters = len(voters & here - behind)
         """The connected voters that keep up, with this device if it is one."""
-        self.devices = sum(not is_keeper(one) for one in self.members & here)
+        self.devices = sum(not is_keeper(member) for member in self.members & here)
         """The connected members that are not keepers, with this one."""
 
 

@@ -135,9 +135,9 @@ def imports_of(wheel: Path) -> list[str]:
             continue  # for a newer Python: the page downloads what it lacks
         for node in nodes:
             if isinstance(node, ast.Import):
-                found |= {f"import {one.name}" for one in node.names if one.name not in own}
+                found |= {f"import {alias.name}" for alias in node.names if alias.name not in own}
             elif isinstance(node, ast.ImportFrom) and not node.level and node.module not in own:
-                found |= {f"from {node.module} import {one.name}" for one in node.names}
+                found |= {f"from {node.module} import {alias.name}" for alias in node.names}
             elif isinstance(node, ast.Call):
                 found |= {f"import {name}" for name in _imported_by(node) if name not in own}
     if any(map(_IMPORTS_METADATA.search, found)):
@@ -148,8 +148,8 @@ def imports_of(wheel: Path) -> list[str]:
 def _imported_by(call: ast.Call) -> Iterator[str]:
     """The modules of calls like `text.encode("cp1252")` and `import_module("csv")`."""
     function = getattr(call.func, "attr", None) or getattr(call.func, "id", "")
-    named = [(one.arg, one.value) for one in call.keywords]
-    for keyword, value in (*((None, one) for one in call.args), *named):
+    named = [(keyword.arg, keyword.value) for keyword in call.keywords]
+    for keyword, value in (*((None, argument) for argument in call.args), *named):
         if not (isinstance(value, ast.Constant) and isinstance(value.value, str)):
             continue
         if function in {"import_module", "__import__"}:
@@ -220,7 +220,7 @@ def _cached(place: Path, make: Callable[[Path], object], kept: int = _KEPT) -> P
     """Create a cached file if it is missing, evicting the least recently used in its folder."""
     if not place.is_file():
         place.parent.mkdir(parents=True, exist_ok=True)
-        for earlier in sorted(place.parent.iterdir(), key=lambda one: one.stat().st_mtime)[:-kept]:
+        for earlier in sorted(place.parent.iterdir(), key=lambda path: path.stat().st_mtime)[:-kept]:
             earlier.unlink()
         partial = place.with_suffix(".partial").resolve()
         make(partial)
@@ -282,7 +282,7 @@ def _divide(jobs: Sequence[_Job]) -> list[list[_Job]]:
     sizes = {job: job.source.stat().st_size for job in jobs}
     shares: list[list[_Job]] = [[] for _ in jobs[:WORKERS]]
     for job in sorted(jobs, key=sizes.__getitem__, reverse=True):
-        min(shares, key=lambda share: sum(sizes[one] for one in share)).append(job)
+        min(shares, key=lambda share: sum(sizes[name] for name in share)).append(job)
     return shares
 
 

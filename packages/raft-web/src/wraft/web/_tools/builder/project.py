@@ -99,7 +99,7 @@ def read_app(folder: Path) -> App:
         )
     for setting, choices in ("durability", Durability), ("kind", Kind):
         if (value := getattr(table, setting)) not in set(choices):
-            allowed = " or ".join(f'"{one}"' for one in choices)
+            allowed = " or ".join(f'"{choice}"' for choice in choices)
             raise BuildError(f"{folder}/pyproject.toml: {setting} must be {allowed}, not {value!r}")
     published = (folder / Path(table.view).parent).resolve()
     if (table.view or table.view_source) and folder.resolve().is_relative_to(published):
@@ -231,7 +231,7 @@ def private_in(folder: Path) -> Callable[[Path], bool]:
     """
     source = folder / "src"
     paths = sources_of(folder)
-    hidden = (one for one in paths if is_hidden(one.relative_to(source).as_posix()))
+    hidden = (path for path in paths if is_hidden(path.relative_to(source).as_posix()))
     private = _ignored_by_git(folder, "src").union(hidden)
     for link in source, *paths:
         if link.is_symlink() and link.is_dir():  # git does not look into it.
@@ -272,7 +272,7 @@ def _ignored_by_git(folder: Path, child: str) -> set[Path]:
             for parent, _, files in os.walk(path, followlinks=True):
                 yield from (Path(parent, file) for file in files)
 
-    places = (one / ".git" for one in (folder.resolve() / child).parents)
+    places = (parent / ".git" for parent in (folder.resolve() / child).parents)
     repository = next(filter(Path.exists, places), None)
     if shutil.which("git") is None:
         if rules := repository or next((folder / child).rglob(".gitignore"), None):
@@ -284,7 +284,7 @@ def _ignored_by_git(folder: Path, child: str) -> set[Path]:
             # The project belongs to no repository, but its .gitignore files still apply.
             git("init", "--bare", scratch)
             options = [f"--git-dir={scratch}", "--work-tree=."]
-        nested = (ignored(one.parent, ".") for one in (folder / child).rglob(".git"))
+        nested = (ignored(marker.parent, ".") for marker in (folder / child).rglob(".git"))
         return set(ignored(folder, child, *options)).union(*nested)
 
 

@@ -185,7 +185,7 @@ def _check_names(names: Sequence[str], *, is_demo: bool) -> None:
 
 def _uses_broker(options: Options) -> bool:
     given = options.introducer
-    return any(is_broker_address(one) for one in ([given] if isinstance(given, str) else given))
+    return any(is_broker_address(address) for address in ([given] if isinstance(given, str) else given))
 
 
 def _site_json(options: Options) -> str:
@@ -206,7 +206,7 @@ def app_program(
 ) -> Program:
     """Return the wheels that an app needs beside those of the shell, and what it imports."""
     needed = [wheel for wheel in house.select([distribution], wheels) if wheel not in shell]
-    own = (one for one in needed if parse_wheel_filename(one.name)[0] == canonical(distribution))
+    own = (wheel for wheel in needed if parse_wheel_filename(wheel.name)[0] == canonical(distribution))
     imports = [statement for wheel in own for statement in imports_of(wheel)]
     if any(statement.split()[1] == "zoneinfo" for statement in imports):
         if not any(wheel.name.startswith("tzdata-") for wheel in needed):
@@ -267,7 +267,7 @@ def write_python(
         snapshot = f"packages/{name}/python.snapshot"
         config |= {"snapshot": snapshot, "preloaded": preloaded, "has_snapshot": has_snapshot}
         if has_snapshot:
-            made = make_snapshot(pyodide, name, [out.folder / one for one in shared], preloaded)
+            made = make_snapshot(pyodide, name, [out.folder / name for name in shared], preloaded)
             out.write(snapshot, made)
             sizes[snapshot] = (len(made), len(made))
             fetched.append(snapshot)

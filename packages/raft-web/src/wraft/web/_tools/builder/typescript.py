@@ -38,10 +38,10 @@ def declarations(state: type) -> str:
     """
     writer = _Writer()
     name = writer.describe(inspect.type_info(state))
-    proposable = (one for one in commands_of(state).values() if not one.timer_only)
-    commands = [writer.method(one, "Promise<{}>") for one in proposable]
-    queries = [writer.method(one, "{}") for one in queries_of(state).values()]
-    refusals = {one.__name__: writer.refusal(one) for one in refusals_of(state)}
+    proposable = (command for command in commands_of(state).values() if not command.timer_only)
+    commands = [writer.method(method, "Promise<{}>") for method in proposable]
+    queries = [writer.method(query, "{}") for query in queries_of(state).values()]
+    refusals = {refusal.__name__: writer.refusal(refusal) for refusal in refusals_of(state)}
     if not commands:
         raise BuildError(f"A view in JavaScript needs @command methods, but {name} has none")
     parts = (
@@ -64,8 +64,8 @@ class _Writer:
     def method(self, method: Method, result_format: str) -> str:
         kinds = method.parameter_types
         parameters = signature(method.function).parameters
-        optional = {one for one in kinds if parameters[one].default is not Parameter.empty}
-        fields = (f"{one}{'?' if one in optional else ''}: {self.of(kinds[one])}" for one in kinds)
+        optional = {kind for kind in kinds if parameters[kind].default is not Parameter.empty}
+        fields = (f"{kind}{'?' if kind in optional else ''}: {self.of(kinds[kind])}" for kind in kinds)
         name = "args?" if optional == kinds.keys() else "args"
         arguments = f"{name}: {{ {'; '.join(fields)} }}" if kinds else ""
         result = result_format.format(self.of(method.result_type))
@@ -91,7 +91,7 @@ class _Writer:
                 return " | ".join(dict.fromkeys(map(self.describe, kind.types)))
             case inspect.LiteralType() | inspect.EnumType():
                 values = kind.values if isinstance(kind, inspect.LiteralType) else kind.cls
-                return " | ".join(msgspec.json.encode(one).decode() for one in values)
+                return " | ".join(msgspec.json.encode(value).decode() for value in values)
             case inspect.CollectionType():
                 item = self.describe(kind.item_type)
                 return f"readonly {item if item.isidentifier() else f'({item})'}[]"

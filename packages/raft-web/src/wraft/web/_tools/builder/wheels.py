@@ -78,12 +78,12 @@ class Wheelhouse:
         :raises BuildError: they contradict each other, or a wheel cannot be built or downloaded
         """
         locked = [wheel for lock, wanted in needs.items() for wheel in self._lock(lock, wanted)]
-        return self.select([one for wanted in needs.values() for one in wanted], locked)
+        return self.select([requirement for wanted in needs.values() for requirement in wanted], locked)
 
     def select(self, wanted: Sequence[str], among: Sequence[Path]) -> list[Path]:
         """Like `collect`, but from these wheels and the local packages alone."""
         chosen = self._resolve_offline(wanted, among)
-        by_pin = {f"{_name(one)}=={parse_wheel_filename(one.name)[1]}": one for one in among}
+        by_pin = {f"{_name(wheel)}=={parse_wheel_filename(wheel.name)[1]}": wheel for wheel in among}
 
         def wheel_of(name: str) -> Path:
             return self._local_wheel(name) if name in self._local else by_pin[chosen[name].strip()]
@@ -99,7 +99,7 @@ class Wheelhouse:
         own = zipfile.Path(self._local_wheel(name))
         modules = set(sys.stdlib_module_names)
         for wheel in self.select([name, "wraft-web"], among):
-            modules |= {one.name.partition(".")[0] for one in zipfile.Path(wheel).iterdir()}
+            modules |= {entry.name.partition(".")[0] for entry in zipfile.Path(wheel).iterdir()}
         for path in source.glob(f"*/{RELEASES}/**/*.py"):
             packed = own / path.relative_to(source).as_posix()
             text = path.read_text("utf-8")
@@ -264,18 +264,18 @@ class Wheelhouse:
             (wheel,) = into.glob("*.whl")
             root = zipfile.Path(io.BytesIO(wheel.read_bytes()))
             found = PathDistribution(
-                next(one for one in root.iterdir() if ".dist-info" in one.name)
+                next(entry for entry in root.iterdir() if ".dist-info" in entry.name)
             )
             packed = _files(found)
             # A build backend may change the path of a file, so its content counts too.
             sources = filter(Path.is_file, {*files_of(place), *sources_of(place)})
-            secrets = {one.read_bytes() for one in sources} - {b"", *files.values()}
-            private = [one for one in packed if is_hidden(one) or is_private(place / "src" / one)]
-            private += [one for one in packed if packed[one] in secrets and one not in private]
+            secrets = {source.read_bytes() for source in sources} - {b"", *files.values()}
+            private = [name for name in packed if is_hidden(name) or is_private(place / "src" / name)]
+            private += [name for name in packed if packed[name] in secrets and name not in private]
             if private:
                 self._pyodide.say(f"leaving out hidden or git-ignored files: {', '.join(private)}")
                 wheel.unlink()
-                _packer(found, {one: packed[one] for one in packed if one not in private})(into)
+                _packer(found, {name: packed[name] for name in packed if name not in private})(into)
 
         is_private = private_in(place)
         public = (path for path in files_of(place) if not is_private(path))

@@ -237,7 +237,7 @@ class Mesh:
 
     def _request_offers(self, members: Iterable[str]) -> None:
         """Ask the offering peers for an offer: they may be connected to an older incarnation."""
-        offerers = [one for one in members if one < self.member and self._negotiator.accepts(one)]
+        offerers = [member for member in members if member < self.member and self._negotiator.accepts(member)]
         idle = [peer for peer in offerers if self._negotiator.stage(peer) is Stage.IDLE]
         self._execute(negotiation.SendBody(peer, Wanted()) for peer in idle)
 

@@ -145,7 +145,7 @@ class WebRTCPeers(PeerTable[Peering]):
 
     def find(self, peer: str, offer: str) -> Peering | None:
         """Return the connection of this offer, unless it has ended."""
-        return next((one for one in self._peerings_of(peer) if one.offer == offer), None)
+        return next((peering for peering in self._peerings_of(peer) if peering.offer == offer), None)
 
     def stats(self) -> dict[str, PeerStats]:
         """Return statistics about everyone in the room and everyone connected."""
@@ -193,7 +193,7 @@ class WebRTCPeers(PeerTable[Peering]):
             super()._on_connected(protocol)
 
     def _on_ended(self, protocol: PeerProtocol, reason: LossReason, detail: str) -> None:
-        peering = next(one for one in self._peerings_of(protocol.peer) if one.protocol is protocol)
+        peering = next(peering for peering in self._peerings_of(protocol.peer) if peering.protocol is protocol)
         self.negotiator.on_lost(self.clock(), protocol.peer, peering.offer)
         self.drop(peering, reason, detail)
         self.schedule()

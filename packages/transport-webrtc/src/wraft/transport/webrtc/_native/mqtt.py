@@ -135,9 +135,9 @@ class _Handshake:
     def abort(self) -> None:
         """Make the thread's current or next read fail."""
         self._is_aborted = True
-        for one in self._sockets:
+        for opened in self._sockets:
             with suppress(OSError):  # `SSLSocket.shutdown` would take its state from the thread.
-                socket.socket.shutdown(one, socket.SHUT_RDWR)
+                socket.socket.shutdown(opened, socket.SHUT_RDWR)
 
     def _note(self, make: Callable[..., Any], *arguments: object, **options: object) -> object:
         made = make(*arguments, **options)
@@ -152,8 +152,8 @@ class _Handshake:
         try:
             return create_socket()
         except BaseException:
-            for one in self._sockets:
-                one.close()
+            for opened in self._sockets:
+                opened.close()
             raise
 
 
