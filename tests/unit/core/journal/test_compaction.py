@@ -10,6 +10,8 @@ from tests.unit.core.support import lowered
 from wraft.core import Config
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.log import Restored, Snapshot
+import pytest
+from wraft.core._journal.writer import SnapshotFailed
 from wraft.core._journal.writer import Compaction, threshold_factor
 from wraft.core._state_machine.state_machine import StateMachine
 
@@ -122,6 +124,7 @@ def test_no_snapshot_if_the_storage_has_no_space_for_it() -> None:
     storage = LimitedStorage(50_000)
     state = compaction(storage=storage)
     machine = StateMachine(KeyValue({"k": "x" * 30_000}))
-    assert "the storage has no space" in str(state.take_snapshot(machine))
+    with pytest.raises(SnapshotFailed, match="the storage has no space"):
+        state.take_snapshot(machine)
     storage.free = 100_000
     assert state.take_snapshot(machine) == machine.snapshot()

@@ -129,7 +129,7 @@ class Viewers:
             request = viewer.request
             is_other = viewer.position != position
             if request and keeper_id and (is_other or not request.waits):
-                due[FetchLog(request.after, MAX_FETCH_BYTES, request.offset)].append(viewer)
+                due[FetchLog(after=request.after, limit=MAX_FETCH_BYTES, offset=request.offset)].append(viewer)
             elif request and (is_other or now - viewer.sent_at >= frames.VIEWER_HEARTBEAT):
                 viewer.position = position
                 viewer.sent_at = now

@@ -68,7 +68,7 @@ class Admin:
         driver.require_running()
         if (reason := bootstrap.why_refused(driver.raft)) is not None:
             raise OperationRefused(reason)
-        driver.put(Bootstrap(token_hex(8), await_voters, requester(by)))
+        driver.put(Bootstrap(cluster=token_hex(8), awaits_voters=await_voters, by=requester(by)))
 
     async def change_members(
         self,
@@ -121,10 +121,10 @@ class Admin:
             if number is not None:
                 check_number(name, number, whole=True, may_be_zero=True)
         change = MembersChange(
-            (*add, *replaced.values()),
-            tuple(demote),
-            (*remove, *replaced),
-            target_size,
+            add=(*add, *replaced.values()),
+            demote=tuple(demote),
+            remove=(*remove, *replaced),
+            target_size=target_size,
             by=requester(by),
         )
         return await self._change(change, timeout, expected_index or 0)

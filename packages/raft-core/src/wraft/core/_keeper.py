@@ -168,9 +168,9 @@ class Keeper:
                 self._hear(sender, now, idle=False)
             return reply
         if request.term < state.term:
-            return AppendReply(state.term, False, 0)
+            return AppendReply(term=state.term, accepted=False, match_index=0)
         if request.term > state.term or not state.header.cluster:
-            cluster = Header(header.cluster, generation_of(request.term), header.survivor)
+            cluster = Header(cluster=header.cluster, generation=generation_of(request.term), survivor=header.survivor)
             bound = state.header if state.header.cluster else cluster
             storage.state = replace(state, term=request.term, header=bound)
         if isinstance(request, InstallSnapshot):
@@ -199,17 +199,17 @@ class Keeper:
         elif request.limit and after < state.last_index:
             entries = _read_entries(storage, after + 1, min(request.limit, MAX_FETCH_BYTES))
         return FetchReply(
-            state.term,
-            state.last_index,
-            state.last_term,
-            state.commit_index,
-            request,
-            _term_at(storage, after),
-            _term_at(storage, state.commit_index),
-            entries,
-            chunk,
-            None if self._leader is None else int((now - self._heard) * 1000),
-            self._idle,
+            term=state.term,
+            last_index=state.last_index,
+            last_term=state.last_term,
+            commit_index=state.commit_index,
+            request=request,
+            after_term=_term_at(storage, after),
+            commit_term=_term_at(storage, state.commit_index),
+            entries=entries,
+            chunk=chunk,
+            leader_silence=None if self._leader is None else int((now - self._heard) * 1000),
+            leader_is_idle=self._idle,
         )
 
 
@@ -259,7 +259,7 @@ def _append(storage: KeeperStorage, request: AppendEntries) -> AppendReply | Non
         stored = range(state.base_index + 1, min(prev, state.last_index) + 1)
         hint = state.base_index + bisect_right(stored, request.prev_log_term, key=storage.term_at)
         hint_term = _term_at(storage, hint) or 0
-        return AppendReply(state.term, False, prev, hint, hint_term, request.read_round)
+        return AppendReply(term=state.term, accepted=False, match_index=prev, hint_index=hint, hint_term=hint_term, read_round=request.read_round)
     for position, entry in enumerate(entries):
         if entry.index >= state.base_index and _term_at(storage, entry.index) != entry.term:
             if entry.index <= state.commit_index:
@@ -273,7 +273,7 @@ def _append(storage: KeeperStorage, request: AppendEntries) -> AppendReply | Non
     if min(request.commit_index, last) > state.commit_index:
         state = replace(state, commit_index=min(request.commit_index, last))
     storage.state = state
-    return AppendReply(state.term, True, last, 0, 0, request.read_round)
+    return AppendReply(term=state.term, accepted=True, match_index=last, hint_index=0, hint_term=0, read_round=request.read_round)
 
 
 # --- snapshots (paper, section 7) -----------------------------------------------------------------
@@ -296,7 +296,7 @@ def _store_chunk(storage: KeeperStorage, chunk: InstallSnapshot, overhead: int) 
         if incoming is not None and received == incoming.size:
             _install(storage, incoming)
     probe = 0 if chunk.data else chunk.offset
-    return SnapshotReply(storage.state.term, chunk.digest, received, probe, chunk.read_round)
+    return SnapshotReply(term=storage.state.term, digest=chunk.digest, offset=received, probe=probe, read_round=chunk.read_round)
 
 
 def _collect(
@@ -370,7 +370,7 @@ def _read_chunk(storage: KeeperStorage, offset: int) -> InstallSnapshot | None:
     for start in offset, 0:
         if (data := storage.chunk(snapshot.name, start)) is not None:
             return InstallSnapshot(
-                state.term, snapshot.index, snapshot.term, snapshot.size, snapshot.name, start, data
+                term=state.term, last_index=snapshot.index, last_term=snapshot.term, size=snapshot.size, digest=snapshot.name, offset=start, data=data
             )
     return None
 

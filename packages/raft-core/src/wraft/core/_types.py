@@ -35,6 +35,15 @@ Requester: TypeAlias = Annotated[str, Meta(max_length=MAX_REQUESTER)]
 NodeId: TypeAlias = Name
 """A member's random id, which is never reused. It can begin with a name: see ``name_of``."""
 
+LOCAL: Final = ""
+"""The origin of a request that this member has made itself. No member has this id."""
+
+ALL_MEMBERS: Final = ""
+"""The address of a datagram for all other members."""
+
+ANY_APP: Final = ""
+"""The app of a keeper, or of a member whose State has no name. It matches every app."""
+
 Term: TypeAlias = Count
 """The bits above the lower 52 are the generation: see ``generation_of``."""
 

@@ -330,7 +330,7 @@ def _record(restored: Restored, term: Term, entries: tuple[Entry, ...]) -> bytes
         start=before.start + _SKIPPED_STARTS,
     )
     return encode_record(
-        Step(sequence, term, restored.node_id, truncate_from, entries, commit_index, incarnation)
+        Step(sequence=sequence, term=term, voted_for=restored.node_id, truncate_from=truncate_from, entries=entries, commit_index=commit_index, incarnation=incarnation)
     )
 
 

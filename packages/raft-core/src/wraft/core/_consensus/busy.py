@@ -34,7 +34,6 @@ def keep_alive(raft: RaftState, now: float) -> list[Send]:
         raft.leader_heard += blocked
         raft.election_deadline += blocked
         if not raft.pending_writes.writes_hard_state:  # A crash could still undo its term.
-            reply = AppendReply(raft.term, True, 0, 0, 0, 0, *amnesia.reply_fields(raft))
-            raft.send((raft.leader,), reply)
+            raft.send((raft.leader,), raft.append_reply(accepted=True))
     sends, raft.sends = raft.sends, []
     return sends

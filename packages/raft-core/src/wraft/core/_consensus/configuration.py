@@ -14,7 +14,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from wraft.core._config import DEFAULT_QUOTA
-from wraft.core._types import CLOSED, DRAFT, Count, Name, NodeId, Release, Requester, is_keeper
+from wraft.core._types import ANY_APP, CLOSED, DRAFT, Count, Name, NodeId, Release, Requester, is_keeper
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core.errors import InvariantBroken
 
@@ -67,7 +67,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     chosen: tuple[NodeId, ...] = ()
     quota_bytes: Count = DEFAULT_QUOTA
     awaits_voters: bool = False
-    app: Name = ""
+    app: Name = ANY_APP
     metadata: tuple[tuple[Name, bytes], ...] = ()
     by: Requester = ""
     via: NodeId = ""

@@ -209,7 +209,7 @@ class Output(Struct):
     """A snapshot with which to replace the state."""
     apply: Sequence[Entry] = ()
     resolved: Mapping[Index, tuple[NodeId, RequestId]] = MappingProxyType({})
-    """The entries of ``apply`` that were proposed to this leader, and by whom; "" is itself."""
+    """The entries of ``apply`` that were proposed to this leader, and by whom, or ``LOCAL``."""
     answers: Sequence[Answer] = ()
     """The results of this member's proposals that are not in ``resolved``."""
     reads: Sequence[RequestId] = ()

@@ -104,7 +104,7 @@ def _request_votes(raft: RaftState, *, pre: bool, transfer: bool = False) -> Non
         return
     log = raft.log
     term = raft.next_term() if pre else raft.term
-    message = RequestVote(term, log.last_index, log.last_term, pre, transfer)
+    message = RequestVote(term=term, last_log_index=log.last_index, last_log_term=log.last_term, pre=pre, transfer=transfer)
     raft.send(others, message, durable=not pre)
 
 
@@ -166,4 +166,4 @@ def on_request_vote(raft: RaftState, sender: NodeId, message: RequestVote) -> No
         term = raft.term
         if granted and raft.voted_for != sender:
             raft.vote_for(sender)
-    raft.send((sender,), VoteReply(term, granted, message.pre), durable=not raft.replies_early())
+    raft.send((sender,), VoteReply(term=term, granted=granted, pre=message.pre), durable=not raft.replies_early())

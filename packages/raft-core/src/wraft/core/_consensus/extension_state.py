@@ -2,13 +2,14 @@
 
 from collections import defaultdict, deque
 from math import inf
+from random import Random
 from typing import Final
 
 from msgspec import Struct, field
 
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.log import IncomingSnapshot, Log, Snapshot
-from wraft.core._types import Index, NodeId, Release, Term
+from wraft.core._types import RANDOM_BITS, Index, NodeId, Release, Term
 from wraft.core._wire.messages import FetchLog, Header
 
 SMOOTHING: Final = 1 / 8
@@ -95,6 +96,16 @@ class Keepers(Struct):
     """The term and the commit index when a keeper last rejected this leader's entries."""
     random_part: int | None = None
     """Drawn once per start, so that a keeper cannot force elections until two terms are equal."""
+
+    def next_term(self, term: Term, rng: Random) -> Term:
+        """Return the term after ``term`` that ends in this member's random part."""
+        if self.random_part is None:
+            self.random_part = rng.getrandbits(RANDOM_BITS)
+        return ((term >> RANDOM_BITS) + 1) << RANDOM_BITS | self.random_part
+
+    def stop_fetching(self) -> None:
+        self.poll = None
+        self.downloads.clear()
 
 
 class Lagging(Struct):

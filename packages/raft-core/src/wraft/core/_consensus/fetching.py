@@ -144,7 +144,7 @@ def _on_other_generation(raft: RaftState, keeper: NodeId, reply: FetchReply) -> 
         raft.removed = raft.removed_by_recovery = True
         raft.become_follower(raft.term, None)
     elif not reply.request.limit:
-        raft.send((keeper,), FetchLog(0, 1))
+        raft.send((keeper,), FetchLog(after=0, limit=1))
 
 
 def _is_valid(raft: RaftState, reply: FetchReply) -> bool:
@@ -202,7 +202,7 @@ def _take(raft: RaftState, keeper: NodeId, reply: FetchReply) -> FetchLog | None
         after += len(reply.entries)
         raft.commit_index = max(raft.commit_index, min(reply.commit_index, after))
         return FetchLog(after, limit)
-    return FetchLog(raft.commit_index, limit, raft.incoming_offset)
+    return FetchLog(after=raft.commit_index, limit=limit, offset=raft.incoming_offset)
 
 
 def _merge(raft: RaftState, entries: Sequence[Entry], last_term: Term) -> None:
@@ -224,7 +224,7 @@ def _take_chunk(raft: RaftState, keeper: NodeId, chunk: InstallSnapshot) -> Fetc
         raft.become_follower(raft.term, None)
     elif chunk.digest == raft.unreadable_digest:
         return None
-    return FetchLog(raft.commit_index, raft.config.max_append_bytes, raft.incoming_offset)
+    return FetchLog(after=raft.commit_index, limit=raft.config.max_append_bytes, offset=raft.incoming_offset)
 
 
 def _count(raft: RaftState, current: Poll, keeper: NodeId, reply: FetchReply) -> None:
@@ -313,7 +313,7 @@ def _on_unnamed_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> Non
 
 def _next_request(raft: RaftState, download: Download) -> FetchLog:
     offset = 0 if download.incoming is None else download.incoming.offset
-    return FetchLog(download.log.last_index, raft.config.max_append_bytes, offset)
+    return FetchLog(after=download.log.last_index, limit=raft.config.max_append_bytes, offset=offset)
 
 
 def _extend(raft: RaftState, keeper: NodeId, download: Download, reply: FetchReply) -> bool:

@@ -4,6 +4,8 @@ from collections.abc import Sequence
 from math import inf
 from typing import Final
 
+from msgspec.structs import replace
+
 from wraft.core._consensus.configuration import is_configuration
 from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.extensions import amnesia, idle_heartbeats, keepers, lagging
@@ -70,7 +72,7 @@ def _recognize_leader(raft: RaftState, sender: NodeId, message: AppendEntries) -
         entries, message.prev_log_index, message.prev_log_term, message.term
     ):
         return False
-    if message.term & ROUND_MASK:
+    if message.term & ROUND_MASK:  # Keepers have voted in this cluster.
         keepers.check_entries(raft, sender, message)
     if message.idle != raft.idleness.is_idle:
         idle_heartbeats.on_append_entries(raft, message)
@@ -127,10 +129,8 @@ def reject(raft: RaftState, sender: NodeId, message: AppendEntries, *, read_roun
     log = raft.log
     prev = message.prev_log_index
     hint = log.agreement_hint(prev, message.prev_log_term)
-    known = log.term_at(hint) or 0
-    reply = AppendReply(
-        raft.term, False, prev, hint, known, read_round, *amnesia.reply_fields(raft)
-    )
+    reply = raft.append_reply(accepted=False, match_index=prev, read_round=read_round)
+    reply = replace(reply, hint_index=hint, hint_term=log.term_at(hint) or 0)
     raft.send((sender,), reply, durable=not raft.replies_early())
 
 

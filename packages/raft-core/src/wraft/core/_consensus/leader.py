@@ -129,7 +129,7 @@ def on_proposals(
     origin: NodeId,
     proposals: Sequence[Proposed | ForwardedProposal],
 ) -> None:
-    """Append proposals from the member ``origin`` ("" for this member), ignoring duplicates.
+    """Append proposals from the member ``origin`` (or ``LOCAL``), ignoring duplicates.
 
     A proposal is rejected if it is too large, or would exceed the limit on uncommitted bytes. All
     are rejected during a leadership transfer (or the successor might never catch up), while a new
@@ -181,7 +181,7 @@ def on_applied(raft: RaftState, item: Applied) -> None:
         progress = None if leadership is None else leadership.progress.get(peer)
         commit = 0 if progress is None else min(raft.commit_index, progress.match_index)
         for batch in batches(results, raft.config.max_append_bytes):
-            reply = ForwardReply(raft.term, commit, batch)
+            reply = ForwardReply(term=raft.term, commit_index=commit, answers=batch)
             raft.send((peer,), reply, durable=raft.role is not LEADER)
         if progress is not None:
             progress.sent_commit = max(progress.sent_commit, commit)

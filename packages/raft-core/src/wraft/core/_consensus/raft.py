@@ -47,7 +47,7 @@ from wraft.core._consensus.extensions import amnesia, clones, keepers, releases
 from wraft.core._consensus.log import Restored
 from wraft.core._consensus.membership import bootstrap, changes, removal
 from wraft.core._consensus.state import RaftState
-from wraft.core._types import (
+from wraft.core._types import (ANY_APP, LOCAL, 
     FOLLOWER,
     LEADER,
     Index,
@@ -109,7 +109,7 @@ class Raft(RaftState):
         *,
         rng: Random,
         now: float,
-        app: str = "",
+        app: str = ANY_APP,
         release: Release | None = None,
     ) -> None:
         super().__init__(config, restored, rng=rng, now=now, app=app)
@@ -140,7 +140,7 @@ class Raft(RaftState):
         leadership = self.leadership
         if leadership is not None:
             if proposals:
-                leader.on_proposals(self, leadership, "", proposals)
+                leader.on_proposals(self, leadership, LOCAL, proposals)
             leader.on_step_end(self, leadership)
         else:
             if proposals:
@@ -214,10 +214,9 @@ def _accept_term(raft: RaftState, sender: NodeId, message: WithTerm) -> bool:
     if isinstance(message, AppendEntries):
         follower.reject(raft, sender, message)
     elif isinstance(message, InstallSnapshot):
-        reply = AppendReply(raft.term, False, 0, 0, 0, 0, *amnesia.reply_fields(raft))
-        raft.send((sender,), reply, durable=True)
+        raft.send((sender,), raft.append_reply(accepted=False), durable=True)
     elif isinstance(message, RequestVote):
-        rejection = VoteReply(raft.term, False, message.pre, raft.amnesia.recovering)
+        rejection = VoteReply(term=raft.term, granted=False, pre=message.pre, recovering=raft.amnesia.recovering)
         raft.send((sender,), rejection, durable=True)
     elif isinstance(message, ForwardReply):
         follower.accept_answers(raft, message.answers)
@@ -234,7 +233,7 @@ def _on_operation(raft: RaftState, origin: NodeId, operation: Operation) -> None
     leadership = raft.leadership
     if leadership is None:
         reason = f"{raft.node_id} is not the leader"
-        raft.reply(origin, OperationReply(operation.name, operation.attempt, TRY_AGAIN, reason))
+        raft.reply(origin, OperationReply(name=operation.name, attempt=operation.attempt, status=TRY_AGAIN, reason=reason))
     elif isinstance(operation, ForwardedChange):
         changes.on_change(raft, leadership, origin, operation)
     else:
@@ -318,11 +317,11 @@ def _on_operation_requested(raft: RaftState, item: OperationRequested) -> None:
     if isinstance(request, LogSurvey):
         bootstrap.start_survey(raft, request)
     elif raft.role is LEADER:
-        _on_operation(raft, "", request)
+        _on_operation(raft, LOCAL, request)
     elif raft.leader is not None:
         raft.send((raft.leader,), request)
     else:
-        raft.replies.append(OperationReply(request.name, request.attempt, NO_LEADER))
+        raft.replies.append(OperationReply(name=request.name, attempt=request.attempt, status=NO_LEADER))
 
 
 def _on_peers_changed(raft: RaftState, item: PeersChanged) -> None:
@@ -355,7 +354,7 @@ INPUT_HANDLERS: Final[dict[type, Callable[[Raft, Any], None]]] = {
     ApplyFailed: releases.on_apply_failed,
     UpgradeOffered: releases.on_upgrade_offered,
     SnapshotTaken: snapshots.on_snapshot_taken,
-    ReadRequested: lambda raft, item: reads.on_read(raft, "", item.request),
+    ReadRequested: lambda raft, item: reads.on_read(raft, LOCAL, item.request),
     OperationRequested: _on_operation_requested,
     PeersChanged: _on_peers_changed,
     HeaderReceived: _on_header_received,
@@ -437,9 +436,7 @@ def _reply_when_durable(raft: RaftState, upto: Index) -> None:
     member. It acknowledges only what is already durable.
     """
     if raft.role is FOLLOWER and raft.leader is not None:
-        reply = AppendReply(
-            raft.term, True, upto, 0, 0, raft.accepted_round, *amnesia.reply_fields(raft)
-        )
+        reply = raft.append_reply(accepted=True, match_index=upto, read_round=raft.accepted_round)
         pending = raft.pending_writes
         if pending.durable_write < pending.last_write and raft.storage_is_slow():
             raft.is_routine = False
@@ -472,27 +469,27 @@ def _next_write(raft: RaftState) -> Write | Checkpoint | None:
     write: Write | Checkpoint
     if pending.replaces_all and raft.snapshot is not None:
         write = Checkpoint(
-            pending.last_write + 1,
-            raft.term,
-            raft.voted_for,
-            raft.snapshot,
-            log.base_index,
-            log.base_term,
-            log.slice(log.first_index, last + 1),
-            raft.commit_index,
-            amnesia.own_incarnation(raft),
-            sync,
+            id=pending.last_write + 1,
+            term=raft.term,
+            voted_for=raft.voted_for,
+            snapshot=raft.snapshot,
+            base_index=log.base_index,
+            base_term=log.base_term,
+            entries=log.slice(log.first_index, last + 1),
+            commit_index=raft.commit_index,
+            incarnation=amnesia.own_incarnation(raft),
+            sync=sync,
         )
     else:
         write = Write(
-            pending.last_write + 1,
-            raft.term,
-            raft.voted_for,
-            pending.truncated_from,
-            log.slice(pending.first_unwritten, last + 1),
-            sync,
-            raft.commit_index,
-            amnesia.own_incarnation(raft) if sync else None,
+            id=pending.last_write + 1,
+            term=raft.term,
+            voted_for=raft.voted_for,
+            truncate_from=pending.truncated_from,
+            entries=log.slice(pending.first_unwritten, last + 1),
+            sync=sync,
+            commit_index=raft.commit_index,
+            incarnation=amnesia.own_incarnation(raft) if sync else None,
         )
     pending.start_write(last, raft.commit_index, raft.configuration_index, raft.now)
     return write

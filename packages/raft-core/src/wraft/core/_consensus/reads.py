@@ -20,24 +20,24 @@ from typing import Final
 from wraft.core._consensus.progress import PeerProgress
 from wraft.core._consensus.quorum import quorum_reached
 from wraft.core._consensus.state import Leadership, RaftState
-from wraft.core._types import NodeId, RequestId
+from wraft.core._types import LOCAL, NodeId, RequestId
 from wraft.core._wire.messages import ReadIndex, ReadIndexReply
 
 _READ_ROUND: Final = attrgetter("read_round")
 
 
 def on_read(raft: RaftState, origin: NodeId, request: RequestId) -> None:
-    """Handle a read by the member ``origin``; "" is this member.
+    """Handle a read by the member ``origin``, or ``LOCAL``.
 
     A new leader does not yet know what its predecessors committed. All of that precedes the first
     entry of its term (Leader Completeness), so a read waits for that entry.
     """
     leadership = raft.leadership
     if leadership is None:
-        if not origin and raft.leader is not None:
+        if origin == LOCAL and raft.leader is not None:
             raft.send((raft.leader,), ReadIndex(request))
         return
-    if origin and origin not in leadership.progress:
+    if origin != LOCAL and origin not in leadership.progress:
         return
     if not leadership.round_starts:
         leadership.round_starts = leadership.may_send = True
@@ -45,7 +45,7 @@ def on_read(raft: RaftState, origin: NodeId, request: RequestId) -> None:
     index = max(raft.commit_index, leadership.term_start)
     leadership.waiting_reads.append((leadership.read_round, index, origin, request))
     if (
-        origin
+        origin != LOCAL
         and leadership.batch_deadline < inf
         and leadership.progress[origin].next_index <= index
     ):
@@ -59,7 +59,7 @@ def confirm(raft: RaftState, leadership: Leadership) -> None:
     acknowledged = acknowledged_round(raft, leadership)
     while waiting and waiting[0][0] <= acknowledged:
         _, index, origin, request = waiting.popleft()
-        if origin:
+        if origin != LOCAL:
             raft.send((origin,), ReadIndexReply(request, index))
         else:
             raft.confirmed_reads.append((index, request))

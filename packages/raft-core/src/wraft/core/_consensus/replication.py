@@ -21,15 +21,9 @@ LEARNER_INTERVAL: Final = 0.4
 that one late heartbeat does not cause a timeout.
 """
 
-KEPT_IDLE_INTERVAL: Final = 1.5
-"""The same in an idle kept cluster: every other heartbeat. A late one causes no election there,
-because the keepers still hear from the leader.
-"""
-
 COMMIT_NOTICE_DELAY: Final = 0.005
 """How many seconds a leader waits to piggyback a new commit index, before it sends a message just
-for that. A thrifty leader waits as long as it holds back entries, which people would notice, so it
-announces the first commit after a pause immediately.
+for that.
 """
 
 _MATCH_INDEX: Final = attrgetter("match_index")
@@ -81,11 +75,10 @@ def advance_commit(raft: RaftState, leadership: Leadership) -> None:
         ):
             leadership.reconsider = True
         raft.commit_index = int(reached)
-        leadership.notice_deadline = raft.now + (raft.config.thrifty_delay or COMMIT_NOTICE_DELAY)
-        if (fast := leadership.thrifty) is not None:
-            if raft.now - fast.committed_at > raft.config.heartbeat_interval:
-                leadership.notice_deadline = raft.now
-            fast.committed_at = raft.now
+        if (fast := leadership.thrifty) is None:
+            leadership.notice_deadline = raft.now + COMMIT_NOTICE_DELAY
+        else:
+            thrifty.schedule_notice(raft, leadership, fast)
 
 
 # --- connections --------------------------------------------------------------------------------
@@ -171,8 +164,7 @@ def _send_to_peers(
 def _receivers_of_heartbeat(raft: RaftState, leadership: Leadership) -> Collection[NodeId]:
     """Return this heartbeat's recipients. Replicating learners, which can be many, get fewer."""
     if raft.now >= leadership.learner_deadline:
-        is_rare = raft.idleness.is_idle and raft.configuration.keepers
-        interval = KEPT_IDLE_INTERVAL if is_rare else LEARNER_INTERVAL
+        interval = keepers.learner_interval(raft, usual=LEARNER_INTERVAL)
         leadership.learner_deadline = raft.now + interval * raft.config.election_timeout
         return leadership.progress.keys()
     probed = {
@@ -234,14 +226,14 @@ def _send_entries(
     waits = raft.uncommitted_configuration < inf and amnesia.was_alone(raft)
     commit = raft.commit_index
     message = AppendEntries(
-        raft.term,
-        prev,
-        prev_term,
-        commit,
-        tuple(entries),
-        leadership.read_round,
-        raft.idleness.is_idle,
-        raft.lagging.voters,
+        term=raft.term,
+        prev_log_index=prev,
+        prev_log_term=prev_term,
+        commit_index=commit,
+        entries=tuple(entries),
+        read_round=leadership.read_round,
+        idle=raft.idleness.is_idle,
+        lagging=raft.lagging.voters,
     )
     raft.send(tuple(peers), message, durable=waits)
     known = min(commit, prev + len(entries))

@@ -101,14 +101,14 @@ def send_chunks(
     def send(offset: int, data: bytes) -> None:
         """Send a chunk or, without data, a probe whose number is ``offset``."""
         message = InstallSnapshot(
-            raft.term,
-            encoded.index,
-            encoded.term,
-            len(encoded.payload),
-            encoded.digest,
-            offset,
-            data,
-            leadership.read_round,
+            term=raft.term,
+            last_index=encoded.index,
+            last_term=encoded.term,
+            size=len(encoded.payload),
+            digest=encoded.digest,
+            offset=offset,
+            data=data,
+            read_round=leadership.read_round,
         )
         raft.send((peer,), message)
 
@@ -217,6 +217,6 @@ def decode(raft: RaftState, sender: NodeId, incoming: IncomingSnapshot) -> Snaps
 def _reply(raft: RaftState, sender: NodeId, message: InstallSnapshot, offset: int) -> None:
     probe = 0 if message.data else message.offset
     reply = SnapshotReply(
-        raft.term, message.digest, offset, probe, message.read_round, *amnesia.reply_fields(raft)
+        term=raft.term, digest=message.digest, offset=offset, probe=probe, read_round=message.read_round, memory_epoch=raft.amnesia.memory_epoch, recovering=raft.amnesia.recovering
     )
     raft.send((sender,), reply, durable=not raft.replies_early())

@@ -32,7 +32,7 @@ from wraft.core._consensus.log import (
     prepare_snapshot,
 )
 from wraft.core._consensus.progress import PeerProgress
-from wraft.core._types import (
+from wraft.core._types import (ANY_APP, LOCAL,
     CONFIGURATION,
     FOLLOWER,
     LEADER,
@@ -46,7 +46,7 @@ from wraft.core._types import (
     Term,
     WriteId,
 )
-from wraft.core._wire.messages import (
+from wraft.core._wire.messages import (AppendReply, 
     NO_HEADER,
     UNKNOWN,
     Answer,
@@ -137,7 +137,7 @@ class RaftState:
         """The ``Entry.time`` of commands that this step appends."""
         self.node_id: NodeId = restored.node_id
         self.app = app
-        """The name of this member's State (``membership.other_clusters``); "" matches any app."""
+        """The name of this member's State (``membership.other_clusters``), or ``ANY_APP``."""
 
         self.is_routine = False
         """Whether the latest step only replicated commands and confirmed reads, leaving the status
@@ -258,7 +258,7 @@ class RaftState:
             # clients retry their pending reads.
             proposers = self.leadership.pending.values()
             self.answers += [
-                Answer(request, UNKNOWN) for origin, request in proposers if not origin
+                Answer(request, UNKNOWN) for origin, request in proposers if origin == LOCAL
             ]
         self.role = FOLLOWER
         self.candidacy = self.leadership = None
@@ -280,9 +280,7 @@ class RaftState:
         # A keeper could set the term to just below another leader's, and then stop being a voter.
         if not (self.configuration.keepers or self.term & ROUND_MASK):
             return self.term + 1
-        if self.keepers.random_part is None:
-            self.keepers.random_part = self.rng.getrandbits(RANDOM_BITS)
-        return ((self.term >> RANDOM_BITS) + 1) << RANDOM_BITS | self.keepers.random_part
+        return self.keepers.next_term(self.term, self.rng)
 
     def become_candidate(self) -> None:
         """Start a new term and vote for this member. Its vote counts once it is durable."""
@@ -320,8 +318,7 @@ class RaftState:
     def _on_leader_known(self) -> None:
         """Discard state that is needed only while there is no leader."""
         self.log_summaries.clear()
-        self.keepers.poll = None
-        self.keepers.downloads.clear()
+        self.keepers.stop_fetching()
         self.code.has_waited = False
 
     def vote_for(self, candidate: NodeId) -> None:
@@ -492,16 +489,29 @@ class RaftState:
             and not self.storage_hangs()
         )
 
+    def append_reply(
+        self, *, accepted: bool, match_index: Index = 0, read_round: int = 0
+    ) -> AppendReply:
+        """Return a reply to a leader, without a conflict hint."""
+        return AppendReply(
+            term=self.term,
+            accepted=accepted,
+            match_index=match_index,
+            read_round=read_round,
+            memory_epoch=self.amnesia.memory_epoch,
+            recovering=self.amnesia.recovering,
+        )
+
     def answer(self, origin: NodeId, answers: Sequence[Answer]) -> None:
-        """Answer proposals of the member ``origin``; "" is this member."""
-        if origin:
-            self.send((origin,), ForwardReply(self.term, 0, tuple(answers)), durable=True)
+        """Answer proposals of the member ``origin``, or ``LOCAL``."""
+        if origin != LOCAL:
+            self.send((origin,), ForwardReply(term=self.term, commit_index=0, answers=tuple(answers)), durable=True)
         else:
             self.answers.extend(answers)
 
     def reply(self, origin: NodeId, reply: OperationReply) -> None:
-        """Reply to an operation that the member ``origin`` requested; "" is this member."""
-        if origin:
+        """Reply to an operation that the member ``origin`` requested, or ``LOCAL``."""
+        if origin != LOCAL:
             self.send((origin,), reply)
         else:
             self.replies.append(reply)
@@ -537,7 +547,7 @@ class Leadership(Struct, kw_only=True):
 
     # Proposals.
     pending: dict[Index, tuple[NodeId, RequestId]] = {}
-    """Who proposed each entry that is not applied yet; "" is this member."""
+    """Who proposed each entry that is not applied yet, or ``LOCAL``."""
     proposed: set[tuple[NodeId, RequestId]] = set()
     """The values of ``pending``."""
     uncommitted_bytes: int
@@ -559,7 +569,7 @@ class Leadership(Struct, kw_only=True):
     round_starts: bool = False
     """The round starts in this step: every voter must get a message."""
     waiting_reads: deque[tuple[int, Index, NodeId, RequestId]] = field(default_factory=deque)
-    """Pending reads: their round, index, origin ("" for this member) and request."""
+    """Pending reads: their round, index, origin (or ``LOCAL``) and request."""
 
     # Membership changes and leadership transfer (``membership.changes``, ``transfer``).
     reconsider: bool = True
@@ -573,7 +583,7 @@ class PendingChange(Struct):
     """A membership change that a client requested (``_consensus.membership.changes``)."""
 
     origin: NodeId
-    """The member to reply to; "" is this member."""
+    """The member to reply to, or ``LOCAL``."""
     request: ForwardedChange
     deadline: float
     """When the new voters must have caught up."""
@@ -599,7 +609,7 @@ class LeadershipTransfer(Struct):
     target: NodeId
     deadline: float
     origin: NodeId
-    """The member to reply to; "" is this member."""
+    """The member to reply to, or ``LOCAL``."""
     request: TransferRequest | None
     """None if the leader started the transfer on its own initiative."""
     sent: bool = False

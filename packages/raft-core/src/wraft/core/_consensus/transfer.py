@@ -8,7 +8,7 @@ Lost or delayed messages are harmless, because the successor needs votes like an
 
 from wraft.core._consensus.extensions import keepers, releases
 from wraft.core._consensus.state import Leadership, LeadershipTransfer, RaftState
-from wraft.core._types import NodeId
+from wraft.core._types import LOCAL, NodeId
 from wraft.core._wire.messages import (
     REFUSED,
     TRY_AGAIN,
@@ -49,7 +49,7 @@ def on_request(
 def _reply(
     raft: RaftState, to: NodeId, request: TransferRequest, status: OperationStatus, reason: str
 ) -> None:
-    raft.reply(to, OperationReply(request.name, request.attempt, status, reason))
+    raft.reply(to, OperationReply(name=request.name, attempt=request.attempt, status=status, reason=reason))
 
 
 def should_hand_over(raft: RaftState) -> bool:
@@ -69,7 +69,7 @@ def hand_over(raft: RaftState, leadership: Leadership) -> None:
         return
     target = best_successor(raft, leadership)
     if target is not None:
-        _start(raft, leadership, target, "", None)
+        _start(raft, leadership, target, LOCAL, None)
     elif raft.code.can_apply or not releases.sees_able_member(raft):
         raft.become_follower(raft.term, None)
 

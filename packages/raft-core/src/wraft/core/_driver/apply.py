@@ -13,7 +13,7 @@ from wraft.core._driver.health import Blocked, StateHealth, active_version
 from wraft.core._driver.requests import Requests
 from wraft.core._driver.throttle import SLOW_ENTRY_SECONDS
 from wraft.core._journal.writer import ORDINARY_SECONDS, Compaction
-from wraft.core._state_machine import StateMachine, decode_session_commands
+from wraft.core._state_machine import ENTRY_INDEX, StateMachine, decode_session_commands
 from wraft.core._types import (
     COMMAND,
     CONFIGURATION,
@@ -178,11 +178,11 @@ def apply_to_copy(entries: Sequence[Entry], machine: StateMachine) -> StateMachi
 
 
 def _apply_commands(entry: Entry, machine: StateMachine) -> tuple[str, int, list[Outcome]]:
-    machine.observers.applying[0] = entry.index
+    machine.observers.applying[ENTRY_INDEX] = entry.index
     try:
         return machine.apply(entry.data, entry.time / 1e6, skipped=entry.kind == SKIPPED)
     finally:
-        machine.observers.applying[0] = 0
+        machine.observers.applying[ENTRY_INDEX] = 0
 
 
 def _apply_configuration(entry: Entry, machine: StateMachine) -> None:

@@ -19,7 +19,7 @@ from typing import Final, TypeAlias
 from wraft.core._consensus.state import RaftState
 from wraft.core._driver.dropped_messages import DroppedMessages
 from wraft.core._driver.timer_queue import Timed
-from wraft.core._types import NodeId
+from wraft.core._types import ALL_MEMBERS, LOCAL, NodeId
 from wraft.core._wire.messages import MAX_DATAGRAM_BYTES, Datagram, Datagrams
 
 OnDatagram: TypeAlias = Callable[[NodeId, bytes], None]
@@ -58,8 +58,8 @@ class DatagramRouter(Timed):
         """When each peer would have finished sending what it sent, at twice the allowed rate."""
 
     def send(self, data: bytes, to: NodeId, now: float) -> None:
-        """Send a datagram to one member, or to all if ``to`` is ""."""
-        self._add(Datagram(data, "", to))
+        """Send a datagram to one member, or to ``ALL_MEMBERS``."""
+        self._add(Datagram(data, to=to))
         self._transmit_if_due(now)
 
     def on_datagrams(self, peer: NodeId, message: Datagrams, now: float) -> None:
@@ -70,10 +70,10 @@ class DatagramRouter(Timed):
         own = self._raft.node_id
         for datagram in message.datagrams:
             to = datagram.to
-            if to in (None, "", own):
+            if to in (None, ALL_MEMBERS, own):
                 self._on_datagram(datagram.sender or peer, datagram.data)
             if to is not None and to != own:
-                self._add(Datagram(datagram.data, peer, to))
+                self._add(Datagram(datagram.data, sender=peer, to=to))
         self._transmit_if_due(now)
 
     def due(self, now: float) -> None:
@@ -120,9 +120,10 @@ class DatagramRouter(Timed):
         peers = raft.connected & raft.configuration.replicas
         if to in peers:
             return {to}, Datagram(datagram.data, sender)
-        if not sender and raft.leader in peers:
-            return {raft.leader}, Datagram(datagram.data, "", to)
-        return frozenset() if to else peers - {sender}, Datagram(datagram.data, sender)
+        if sender == LOCAL and raft.leader in peers:
+            return {raft.leader}, Datagram(datagram.data, to=to)
+        receivers = peers - {sender} if to == ALL_MEMBERS else frozenset()
+        return receivers, Datagram(datagram.data, sender)
 
     def _is_allowed(self, peer: NodeId, message: Datagrams, now: float) -> bool:
         start = max(now, self._received_until.get(peer, now))

@@ -64,8 +64,8 @@ from wraft.core._driver.remote_clients import RemoteClient
 from wraft.core._driver.requests import Requests
 from wraft.core._driver.rollback_cost import RollbackCost
 from wraft.core._driver.timer_queue import TimerQueue
-from wraft.core._journal.writer import JournalWriter, LoadedStorage
-from wraft.core._state_machine import StateMachine, decode_session_commands
+from wraft.core._journal.writer import JournalWriter, LoadedStorage, SnapshotFailed
+from wraft.core._state_machine import PROGRESS_COUNT, StateMachine, decode_session_commands
 from wraft.core._types import (
     MAX_METADATA_BYTES,
     Entry,
@@ -115,6 +115,9 @@ _MAX_STEPS: Final = 128
 In a single-member cluster, clients that propose again as soon as they get a result would otherwise
 keep the pump running forever and starve the event loop.
 """
+
+_RUNS_PER_COMMAND: Final = 3
+"""A command runs on each copy of the State (``_state_machine.program``)."""
 
 _MAX_SHARED_BATCHES: Final = 64
 _MAX_SHARED_BYTES: Final = 4096
@@ -537,7 +540,7 @@ class Driver:
         self._pump(tick=self.corruption.copy is not None)
 
     def send_datagram(self, data: bytes, to: NodeId) -> None:
-        """Send data to another member, or to all others if ``to`` is "" (``_driver.datagrams``)."""
+        """Send data to another member, or to ``ALL_MEMBERS`` (``_driver.datagrams``)."""
         self.peers.datagrams.send(data, to, self.clock())
         self._pump()
 
@@ -781,13 +784,16 @@ class Driver:
         if programs.active.sized is not None:
             self.quota.check()
 
-    def _keep_alive(self) -> None:
+    def _keep_alive(self) -> bool:
+        """Send a heartbeat if one is due. See ``Observers.on_progress``."""
         if self.error is not None:  # The state of a stopped member can still be checked or copied.
-            return
-        self.machine.observers.applying[1] += 1
+            return False
+        self.machine.observers.applying[PROGRESS_COUNT] += 1
         now = self.clock()
-        if now >= self.raft.now + self.raft.config.heartbeat_interval:
+        busy_for, interval = now - self.raft.now, self.raft.config.heartbeat_interval
+        if busy_for >= interval:
             self.peers.outbox.send_when_durable(busy.keep_alive(self.raft, now))
+        return busy_for * _RUNS_PER_COMMAND >= interval
 
     def _apply_until_digest(self, out: Output) -> Sequence[Entry]:
         """Apply up to the entry whose digest is needed, and return the rest."""
@@ -856,7 +862,13 @@ class Driver:
             return  # The journal has this snapshot, or the storage is writing it.
         started = self.clock()
         is_slow = compaction.is_slow
-        data = compaction.take_snapshot(self.machine)
+        try:
+            data = compaction.take_snapshot(self.machine)
+        except SnapshotFailed as error:
+            compaction.error = None if self.machine.unstorable else str(error)
+            _log.error("member %s cannot compact its log: %s", self.raft.node_id, error)
+        else:
+            self._inbox.append(SnapshotTaken(index, data, keeps_trailing=not is_slow))
         self._keep_alive()
         seconds = compaction.snapshot_seconds = self.clock() - started
         if seconds > self.raft.config.election_timeout / 2:
@@ -866,11 +878,6 @@ class Driver:
                 self.raft.node_id,
                 seconds,
             )
-        if isinstance(data, str):
-            compaction.error = None if self.machine.unstorable else data
-            _log.error("member %s cannot compact its log: %s", self.raft.node_id, data)
-        else:
-            self._inbox.append(SnapshotTaken(index, data, keeps_trailing=not is_slow))
 
 
 def _refuse_unreadable(request: RequestId, error: UnsupportedVersion) -> Answer:

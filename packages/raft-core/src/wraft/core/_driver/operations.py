@@ -174,10 +174,10 @@ class Operations(Timed):
         item.retry_at = now + self._retry_interval
         self._set_deadline()
         if item.change is None:
-            return OperationRequested(TransferRequest(name, item.attempt, item.to))
+            return OperationRequested(TransferRequest(name=name, attempt=item.attempt, to=item.to))
         return OperationRequested(
             ForwardedChange(
-                name, item.attempt, item.change, item.expected_change, item.expected_index
+                name=name, attempt=item.attempt, change=item.change, expected_change=item.expected_change, expected_index=item.expected_index
             )
         )
 

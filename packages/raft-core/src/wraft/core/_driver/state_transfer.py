@@ -100,7 +100,7 @@ class StateTransfers(Timed):
         :param timeout: in seconds, for each chunk
         """
         fetch = self._fetches[number] = _Fetch(
-            peer, StateRequest(number, newer_than, 0), timeout, done
+            peer, StateRequest(request=number, newer_than=newer_than, offset=0), timeout, done
         )
         self._ask(fetch, is_new=True)
 
@@ -180,5 +180,5 @@ class StateTransfers(Timed):
                     _log.exception("member %s cannot copy its state for a peer", self._raft.node_id)
             else:
                 then = configuration_at(self._raft, index)
-                return StateChunk(request.request, index, len(data), 0, data, then.metadata)
-        return StateChunk(request.request, 0, 0, 0, b"")
+                return StateChunk(request=request.request, index=index, size=len(data), offset=0, data=data, metadata=then.metadata)
+        return StateChunk(request=request.request, index=0, size=0, offset=0, data=b"")

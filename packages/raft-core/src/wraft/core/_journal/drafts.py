@@ -106,7 +106,7 @@ async def _convert(storage: Storage, restored: Restored, stored: Configuration) 
     configuration = replace(stored, release=DRAFT, by="", via=node_id)
     entry = Entry(index, term, CONFIGURATION, encode_configuration(configuration))
     incarnation = replace(restored.incarnation, configuration_index=index)
-    step = Step(restored.sequence + 1, term, node_id, 0, (entry,), incarnation=incarnation)
+    step = Step(sequence=restored.sequence + 1, term=term, voted_for=node_id, truncate_from=0, entries=(entry,), incarnation=incarnation)
     record = encode_record(step)
     await append_and_wait(storage, record)
     restored.term, restored.voted_for, restored.incarnation = term, node_id, incarnation

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from wraft.core._consensus.configuration import Configuration, encode_configuration
 from wraft.core._consensus.effects import Checkpoint, Write
 from wraft.core._consensus.log import Log, Restored, decode_snapshot, encode_snapshot
-from wraft.core._types import (
+from wraft.core._types import (ANY_APP, 
     CONFIGURATION,
     MAX_COUNT,
     Entry,
@@ -42,13 +42,13 @@ def first_record(node_id: NodeId, *, bootstraps: bool = False) -> bytes:
 
     :param bootstraps: whether ``bootstrap_record`` follows
     """
-    return encode_record(Identity(1, node_id, bootstraps))
+    return encode_record(Identity(sequence=1, node_id=node_id, bootstraps=bootstraps))
 
 
 def bootstrap_record(
     node_id: NodeId,
     cluster: str,
-    app: str = "",
+    app: str = ANY_APP,
     release: Release | None = None,
 ) -> bytes:
     """Encode the second record of a member that bootstraps ``cluster`` as its only voter."""
@@ -56,20 +56,20 @@ def bootstrap_record(
     data = encode_configuration(configuration)
     entry = Entry(1, BOOTSTRAP_TERM, CONFIGURATION, data)
     incarnation = Incarnation(configuration_index=1)
-    return encode_record(Step(2, BOOTSTRAP_TERM, None, 0, (entry,), incarnation=incarnation))
+    return encode_record(Step(sequence=2, term=BOOTSTRAP_TERM, voted_for=None, truncate_from=0, entries=(entry,), incarnation=incarnation))
 
 
 def write_record(sequence: int, write: Write) -> bytes:
     """Encode a write. ``sequence`` is one more than that of the previous record."""
     return encode_record(
         Step(
-            sequence,
-            write.term,
-            write.voted_for,
-            write.truncate_from,
-            tuple(write.entries),
-            write.commit_index,
-            write.incarnation,
+            sequence=sequence,
+            term=write.term,
+            voted_for=write.voted_for,
+            truncate_from=write.truncate_from,
+            entries=tuple(write.entries),
+            commit_index=write.commit_index,
+            incarnation=write.incarnation,
         )
     )
 
@@ -78,23 +78,23 @@ def synced_record(
     sequence: int, term: Term, voted_for: NodeId | None, incarnation: Incarnation
 ) -> bytes:
     """Encode a record that changes nothing but the term, the vote and the incarnation."""
-    return encode_record(Step(sequence, term, voted_for, 0, (), incarnation=incarnation))
+    return encode_record(Step(sequence=sequence, term=term, voted_for=voted_for, truncate_from=0, entries=(), incarnation=incarnation))
 
 
 def checkpoint_record(sequence: int, node_id: NodeId, checkpoint: Checkpoint) -> bytes:
     """Encode a checkpoint. ``sequence`` is one more than that of the last record it replaces."""
     return encode_record(
         CheckpointRecord(
-            sequence,
-            node_id,
-            checkpoint.term,
-            checkpoint.voted_for,
-            encode_snapshot(checkpoint.snapshot),
-            checkpoint.base_index,
-            checkpoint.base_term,
-            tuple(checkpoint.entries),
-            checkpoint.commit_index,
-            checkpoint.incarnation,
+            sequence=sequence,
+            node_id=node_id,
+            term=checkpoint.term,
+            voted_for=checkpoint.voted_for,
+            snapshot=encode_snapshot(checkpoint.snapshot),
+            base_index=checkpoint.base_index,
+            base_term=checkpoint.base_term,
+            entries=tuple(checkpoint.entries),
+            commit_index=checkpoint.commit_index,
+            incarnation=checkpoint.incarnation,
         )
     )
 

@@ -36,7 +36,7 @@ from wraft.core._journal.records import (
 from wraft.core._journal.writer import Done, write_raised
 from wraft.core._state_machine import Contents, StateMachine
 from wraft.core._threads import wrong_thread
-from wraft.core._types import CLOSED, CONFIGURATION, DRAFT, MAX_METADATA_BYTES, NodeId, Release
+from wraft.core._types import ANY_APP, CLOSED, CONFIGURATION, DRAFT, MAX_METADATA_BYTES, NodeId, Release
 from wraft.core._wire.records import Incarnation
 from wraft.core.errors import InvalidConfig, RaftError, StorageError, StorageFailed, Superseded
 from wraft.core.interfaces import Journal, Storage, TearingStorage
@@ -51,7 +51,7 @@ async def open_journal(
     *,
     bootstrap: bool,
     cluster: str,
-    app: str = "",
+    app: str = ANY_APP,
     release: Release | None = None,
     check_release: Callable[[Release | None], None] = lambda _: None,
 ) -> Restored:

@@ -70,7 +70,7 @@ class JournalWriter:
         self._sequence += 1
         parts = digest.recorded_parts()
         failed_count = digest.failed_count
-        record = encode_record(DigestRecord(self._sequence, index, parts, failed_count))
+        record = encode_record(DigestRecord(sequence=self._sequence, index=index, parts=parts, failed_count=failed_count))
         self.compaction.on_record(len(record))
         self._append(record, done, sync=False)
 
@@ -121,6 +121,10 @@ def threshold_factor(node_id: NodeId) -> float:
     snapshots at the same time.
     """
     return 1 - crc32(node_id.encode()) / 2**34
+
+
+class SnapshotFailed(Exception):
+    """A snapshot is impossible right now. The member continues, and keeps its log."""
 
 
 class Compaction:
@@ -187,22 +191,25 @@ class Compaction:
             or (self._storage is not None and self._needs_space(self._storage, grown))
         )
 
-    def take_snapshot(self, machine: StateMachine) -> bytes | str:
-        """Return the serialized state, or the reason why a snapshot is impossible right now.
+    def take_snapshot(self, machine: StateMachine) -> bytes:
+        """Return the serialized state.
 
-        Either way, the next snapshot is due once the journal has grown by the same amount again.
+        Even if this fails, the next snapshot is due only once the journal has grown as much again.
+
+        :raises SnapshotFailed: the state cannot be saved, or the storage has no space for it
         """
         self._postponed_at = self._record_bytes
         self.is_slow = False
         self._slow_seconds = 0.0
         try:
             data = machine.snapshot()
-        except Exception as error:  # noqa: BLE001 - the user's code
-            return machine.unstorable or f"the state cannot be saved: {error!r}"
+        except Exception as error:  # The user's code.
+            reason = machine.unstorable or f"the state cannot be saved: {error!r}"
+            raise SnapshotFailed(reason) from error
         # The checkpoint also contains the latest entries.
         size = len(data) + min(self._record_bytes, TRAILING_BYTES) + _CHECK_INTERVAL
         if self._storage is not None and not _ask(self._storage.can_store_checkpoint, size):
-            return f"the storage has no space for a snapshot of {len(data)} bytes"
+            raise SnapshotFailed(f"the storage has no space for a snapshot of {len(data)} bytes")
         return data
 
     def _needs_space(self, storage: BoundedStorage, grown: int) -> bool:

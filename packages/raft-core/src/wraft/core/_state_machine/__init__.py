@@ -7,7 +7,7 @@ matter only with timers (``timeline``), at the ``quota``, or during an update (`
 Nothing here knows the algorithm.
 """
 
-from wraft.core._state_machine.observers import Observers
+from wraft.core._state_machine.observers import ENTRY_INDEX, PROGRESS_COUNT, Observers
 from wraft.core._state_machine.quota import Quota
 from wraft.core._state_machine.sessions import (
     COMMAND_OVERHEAD,
@@ -23,6 +23,8 @@ from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.timeline import TIMER_INTERVAL, Contents, Timeline, Timer
 
 __all__ = [
+    "ENTRY_INDEX",
+    "PROGRESS_COUNT",
     "COMMAND_OVERHEAD",
     "MAX_RESULT_BYTES",
     "SESSION_OVERHEAD",

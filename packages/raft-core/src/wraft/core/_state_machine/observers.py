@@ -3,9 +3,13 @@
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from operator import call
-from typing import Any
+from typing import Any, Final
 
 from msgspec import Struct, field
+
+ENTRY_INDEX: Final = 0
+PROGRESS_COUNT: Final = 1
+"""The positions of the two numbers in ``Observers.applying``."""
 
 
 class Observers(Struct, kw_only=True):
@@ -19,8 +23,11 @@ class Observers(Struct, kw_only=True):
     """Called with each applied command and its result, except failed commands and duplicates."""
     on_failed: Callable[[Exception], None] | None = None
     """Called with any exception from a command or timer, except ``Refused``."""
-    on_progress: Callable[[], None] | None = None
-    """Called between commands and during long steps, to send heartbeats. Must not raise."""
+    on_progress: Callable[[], bool] | None = None
+    """Called for each command and during long steps, to send heartbeats. Must not raise.
+
+    It returns whether repeating the latest work on the other copies could delay a heartbeat.
+    """
     run_rollback: Callable[[Callable[[], None]], None] = call
     """Calls the function that rolls back a failed command, so that a member can time it."""
     applying: list[int] | memoryview = field(default_factory=lambda: [0, 0])
@@ -31,7 +38,7 @@ class Observers(Struct, kw_only=True):
             self.on_progress()
 
     @contextmanager
-    def replaced(self, **callbacks: Callable[..., None] | None) -> Iterator[None]:
+    def replaced(self, **callbacks: Callable[..., object] | None) -> Iterator[None]:
         """Use other callbacks within a block."""
         originals = {name: getattr(self, name) for name in callbacks}
         for name, callback in callbacks.items():

@@ -175,12 +175,17 @@ class Program:
             raise
         # Timers and random numbers advance a context, so each copy then needs a new one.
         is_used = context.timers or context._random  # noqa: SLF001 - not for commands to see
+        # Reading the clock is costly, so only a slow command reports each of its runs.
+        on_progress = self._observers.on_progress
+        is_slow = on_progress is not None and on_progress()
         if self._rollback is not None:
-            self._on_progress()  # Each run of a slow command is a step of its own.
             self._rollback.record(command, data, new_context() if is_used else context)
+            if is_slow:
+                self._on_progress()
         if self.mirror is not None:
-            self._on_progress()
             self.mirror.apply(command, data, new_context() if is_used else context)
+            if is_slow:
+                self._on_progress()
         return result
 
     def _apply_and_save(self, apply: Apply, command: Any, context: Context) -> Any:

@@ -10,7 +10,7 @@ from typing import Annotated, Final, Literal, Protocol, TypeAlias, TypeVar, fina
 
 from msgspec import Meta, Struct
 
-from wraft.core._types import (
+from wraft.core._types import (LOCAL, ANY_APP, 
     MAX_ITEMS,
     Count,
     Entry,
@@ -392,8 +392,7 @@ class Greeting(Struct, frozen=True, array_like=True, tag=20, gc=False):
     commit_index: Index
 
 
-# --- application messages, which are not replicated (``_driver.datagrams``)
-# -----------------------
+# --- application messages, which are not replicated (``_driver.datagrams``) -----------------------
 
 
 MAX_DATAGRAM_BYTES: Final = 16 * 1024
@@ -403,12 +402,13 @@ MAX_DATAGRAM_BYTES: Final = 16 * 1024
 class Datagram(Struct, frozen=True, array_like=True, gc=False):
     """One application message.
 
-    ``sender`` is the originating member, or "" if that is the sender of the ``Datagrams``. ``to``
-    asks the receiver to relay it to that member, or to all if "". If None, it is for the receiver.
+    ``sender`` is the originating member, or ``LOCAL`` if that is the sender of the ``Datagrams``.
+    ``to`` asks the receiver to relay it to that member, or to ``ALL_MEMBERS``. If None, it is for
+    the receiver.
     """
 
     data: bytes
-    sender: NodeId = ""
+    sender: NodeId = LOCAL
     to: NodeId | None = None
 
 
@@ -557,7 +557,7 @@ class Header(Struct, frozen=True, array_like=True):
     release: Count = 0
     can_apply: bool = True
     voter_priority: Count = 2
-    app: Name = ""
+    app: Name = ANY_APP
     upgrade: tuple[Release, Release] | None = None
     is_volatile: bool = False
     switch_immediately: bool = False

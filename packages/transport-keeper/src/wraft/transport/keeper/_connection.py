@@ -319,7 +319,7 @@ class KeeperConnection:
     async def inquire(self) -> tuple[str, Header] | None:
         """Return the id of the copy, and the header that names its cluster. None: there is none."""
         # The reply repeats the request, and so the number that tells it from those for the core.
-        request = FetchLog(0, 0, 2**62 + secrets.randbits(61))
+        request = FetchLog(after=0, limit=0, offset=2**62 + secrets.randbits(61))
         self._inquiries[request] = None
         try:
             await self._ask(

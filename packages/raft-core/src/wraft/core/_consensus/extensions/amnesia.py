@@ -54,18 +54,13 @@ def own_incarnation(raft: RaftState) -> Incarnation:
     if raft.amnesia.recovering:
         index = max(index, raft.amnesia.newest_configuration)
     return Incarnation(
-        raft.amnesia.memory_epoch,
-        raft.amnesia.recovering,
-        index,
-        raft.amnesia.start,
+        memory_epoch=raft.amnesia.memory_epoch,
+        recovering=raft.amnesia.recovering,
+        configuration_index=index,
+        start=raft.amnesia.start,
         nonces=raft.amnesia.nonces,
         survivor=raft.survivor,
     )
-
-
-def reply_fields(raft: RaftState) -> tuple[int, bool]:
-    """Return the last fields of each reply to a leader."""
-    return raft.amnesia.memory_epoch, raft.amnesia.recovering
 
 
 def may_vote(raft: RaftState) -> bool:
@@ -78,7 +73,7 @@ def may_vote(raft: RaftState) -> bool:
 
 def deny_vote(raft: RaftState, candidate: NodeId, request: RequestVote) -> None:
     """Deny a vote because this member is recovering, and say so."""
-    rejection = VoteReply(raft.term, False, request.pre, recovering=True)
+    rejection = VoteReply(term=raft.term, granted=False, pre=request.pre, recovering=True)
     raft.send((candidate,), rejection, durable=True)
 
 

@@ -30,12 +30,12 @@ def check_rejection(
     term = raft.log.term_at(index)
     if rejection.hint_index < index and term is not None:
         epoch = raft.amnesia.memory_epochs.get(peer, 0)
-        raft.send((peer,), Acknowledged(raft.term, index, term, epoch))
+        raft.send((peer,), Acknowledged(term=raft.term, index=index, entry_term=term, memory_epoch=epoch))
 
 
 def send_epoch(raft: RaftState, peer: NodeId, epoch: int) -> None:
     """Remind a peer of its highest memory epoch, after it has reported a lower one."""
-    raft.send((peer,), Acknowledged(raft.term, 0, 0, epoch))
+    raft.send((peer,), Acknowledged(term=raft.term, index=0, entry_term=0, memory_epoch=epoch))
 
 
 def on_acknowledged(raft: RaftState, sender: NodeId, message: Acknowledged) -> None:

@@ -23,6 +23,11 @@ from wraft.core.errors import Diverged
 MAX_TERM_STARTS: Final = 256
 """How many of the newest terms a snapshot lists for comparison. They take about 4 KiB."""
 
+IDLE_LEARNER_INTERVAL: Final = 1.5
+"""The heartbeat interval for the learners of an idle kept cluster, in election timeouts. A late
+heartbeat causes no election there, because the keepers still hear from the leader.
+"""
+
 
 def is_unnamed(raft: RaftState, peer: NodeId) -> bool:
     """Whether the peer is an untrusted keeper. Any server can claim to be a keeper.
@@ -110,6 +115,11 @@ def check_snapshot(raft: RaftState, sender: NodeId, snapshot: Snapshot) -> None:
     reaches_back = theirs or len(snapshot.term_starts) < MAX_TERM_STARTS
     if reaches_back and theirs[-1:] != term_starts(raft, commit_index)[-1:]:
         raise diverged(sender, commit_index)
+
+
+def learner_interval(raft: RaftState, *, usual: float) -> float:
+    """Return the heartbeat interval for learners, in election timeouts."""
+    return IDLE_LEARNER_INTERVAL if raft.idleness.is_idle and raft.configuration.keepers else usual
 
 
 def has_leaders_entry(raft: RaftState, index: Index) -> bool:

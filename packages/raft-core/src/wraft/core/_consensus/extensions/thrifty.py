@@ -43,6 +43,16 @@ def on_term_start(raft: RaftState, leadership: Leadership) -> None:
         leadership.thrifty = FastQuorum(committed_at=raft.now)
 
 
+def schedule_notice(raft: RaftState, leadership: Leadership, fast: FastQuorum) -> None:
+    """Announce a new commit index with the next batch, or immediately if it follows a pause.
+
+    People would notice the delay of a single change.
+    """
+    follows_pause = raft.now - fast.committed_at > raft.config.heartbeat_interval
+    leadership.notice_deadline = raft.now if follows_pause else raft.now + raft.config.thrifty_delay
+    fast.committed_at = raft.now
+
+
 def limit_compaction(raft: RaftState, index: Index) -> Index:
     """Return how far up to ``index`` the log may be compacted: held-back entries must stay."""
     fast = None if raft.leadership is None else raft.leadership.thrifty

@@ -82,7 +82,7 @@ def on_log_survey(raft: RaftState, sender: NodeId, _survey: LogSurvey) -> None:
     """Reply, in any role, once everything in the summary is durable."""
     log, committed = raft.log, raft.commit_index
     closed = any(configuration.is_closed for index, configuration in raft.configurations if index <= committed)
-    summary = LogSummary(log.last_index, log.last_term, committed, raft.amnesia.recovering, closed)
+    summary = LogSummary(last_log_index=log.last_index, last_log_term=log.last_term, commit_index=committed, recovering=raft.amnesia.recovering, closed=closed)
     raft.send((sender,), summary, durable=True)
 
 

@@ -25,7 +25,7 @@ from wraft.core._consensus.membership.automatic import next_configuration, next_
 from wraft.core._consensus.progress import PeerProgress
 from wraft.core._consensus.quorum import majority_value
 from wraft.core._consensus.state import CatchUpRound, Leadership, PendingChange, RaftState
-from wraft.core._types import CONFIGURATION, MAX_METADATA_BYTES, Entry, NodeId, is_keeper
+from wraft.core._types import LOCAL, CONFIGURATION, MAX_METADATA_BYTES, Entry, NodeId, is_keeper
 from wraft.core._wire.messages import (
     DONE,
     REFUSED,
@@ -45,7 +45,7 @@ def on_change(
 ) -> None:
     """Start the change, or reject the request.
 
-    :param origin: the member that forwards the request; "" is this member
+    :param origin: the member that forwards the request, or ``LOCAL``
     """
     change = leadership.change
     if change is not None and change.request.name == request.name:
@@ -95,12 +95,12 @@ def _reply(
 ) -> None:
     made = any(earlier.change == request.name for _, earlier in raft.configurations)
     reply = OperationReply(
-        request.name,
-        request.attempt,
-        status,
-        reason,
-        raft.configuration_index,
-        request.name if made else raft.configuration.change,
+        name=request.name,
+        attempt=request.attempt,
+        status=status,
+        reason=reason,
+        index=raft.configuration_index,
+        change=request.name if made else raft.configuration.change,
     )
     raft.reply(to, reply)
 
@@ -228,7 +228,8 @@ def append(
     """Append a configuration, recording who requested it. It takes effect immediately."""
     by = via = ""
     if requested is not None:
-        by, via = requested.request.change.by, requested.origin or raft.node_id
+        by = requested.request.change.by
+        via = raft.node_id if requested.origin == LOCAL else requested.origin
     index = raft.log.last_index + 1
     data = encode_configuration(replace(configuration, by=by, via=via))
     leadership.uncommitted_bytes += len(data)

@@ -21,7 +21,7 @@ from wraft.core._config import STABLE
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.extensions.releases import own_upgrade
 from wraft.core._consensus.state import RaftState
-from wraft.core._types import DRAFT, NodeId, generation_of, is_keeper
+from wraft.core._types import ANY_APP, DRAFT, NodeId, generation_of, is_keeper
 from wraft.core._wire.messages import NO_HEADER, Header
 from wraft.core.errors import WrongApp
 
@@ -38,17 +38,17 @@ def own_header(raft: RaftState) -> Header:
         survivor = raft.survivor
     priority = raft.config.voter_priority
     return Header(
-        cluster,
-        generation,
-        survivor,
-        raft.code.release_number,
-        raft.code.can_apply,
-        STABLE if priority is None else priority,
-        raft.app,
-        own_upgrade(raft),
-        bool(raft.config.is_volatile),
-        raft.config.switch_immediately,
-        raft.code.release == DRAFT,
+        cluster=cluster,
+        generation=generation,
+        survivor=survivor,
+        release=raft.code.release_number,
+        can_apply=raft.code.can_apply,
+        voter_priority=STABLE if priority is None else priority,
+        app=raft.app,
+        upgrade=own_upgrade(raft),
+        is_volatile=bool(raft.config.is_volatile),
+        switch_immediately=raft.config.switch_immediately,
+        is_draft=raft.code.release == DRAFT,
     )
 
 
@@ -65,9 +65,9 @@ def is_separate(raft: RaftState, peer: NodeId) -> bool:
     return are_separate(own_header(raft), raft.headers.get(peer, NO_HEADER))
 
 
-def are_other_apps(one: str, other: str) -> bool:
+def are_other_apps(first: str, second: str) -> bool:
     """Whether both app names are known, and differ."""
-    return one != other and bool(one and other)
+    return first != second and ANY_APP not in (first, second)
 
 
 def wrong_app(what: str, its_app: str, own_app: str) -> WrongApp:
@@ -100,7 +100,7 @@ def check_app(what: str, its: Header | Configuration, own: Header) -> None:
     """:raises WrongApp: a member with this header must not join ``what``"""
     if are_other_apps(its.app, own.app):
         raise wrong_app(what, its.app, own.app)
-    if its.app and its.is_draft != own.is_draft:
+    if its.app != ANY_APP and its.is_draft != own.is_draft:
         raise wrong_mode(what, is_draft=its.is_draft)
 
 
@@ -108,7 +108,7 @@ def why_refused(own: Header, other: Header) -> str | None:
     """Return why two members' apps are incompatible, or None."""
     if are_other_apps(own.app, other.app):
         return f'it belongs to the app "{other.app}", and this member to "{own.app}"'
-    if own.app and other.app and own.is_draft != other.is_draft:
+    if ANY_APP not in (own.app, other.app) and own.is_draft != other.is_draft:
         return f"only {'this member' if own.is_draft else 'the peer'} was started as a draft"
     return None
 
@@ -122,7 +122,7 @@ def may_join(raft: RaftState, peer: NodeId, own: Header) -> bool:
         return False  # Only an operator adds keepers.
     header = raft.headers.get(peer)
     if header is None:  # Wait for the greeting that names its app, which may have been lost.
-        if not own.app or peer == raft.node_id or peer in raft.configuration.members:
+        if own.app == ANY_APP or peer == raft.node_id or peer in raft.configuration.members:
             return True
         return raft.now - raft.connected_since[peer] >= raft.config.election_timeout
     if header == own:  # The common case.

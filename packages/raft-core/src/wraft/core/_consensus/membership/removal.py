@@ -87,7 +87,7 @@ def on_other_generation(raft: RaftState, sender: NodeId, message: WithTerm) -> b
     if not isinstance(message, AppendEntries | InstallSnapshot):
         return False
     if raft.term:
-        on_removal(raft, sender, Removal(0, message.term))
+        on_removal(raft, sender, Removal(index=0, term=message.term))
         return False
     raft.become_follower(message.term, None)
     return True
