@@ -27,7 +27,7 @@ from typing import Final, NamedTuple
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.keeper_client import KeeperClient
 from tools.harness.postgresql import Postgresql
-from wraft.cli.unstable.open_files import raise_file_limit
+from wraft.cli.open_files import raise_file_limit
 from wraft.core._keeper import Keeper
 from wraft.core._types import COMMAND, Entry
 from wraft.core._wire.messages import AppendEntries, Header

@@ -167,7 +167,9 @@ async def nested(options: Options) -> None:
         return result.answers / result.wall
 
     async with AsyncExitStack() as stack:
-        clusters = [await stack.enter_async_context(members.wraft(None, python)) for python in pythons]
+        clusters = [
+            await stack.enter_async_context(members.wraft(None, python)) for python in pythons
+        ]
         rounds = [[await rate_of(cluster) for cluster in clusters] for _ in range(options.rounds)]
     rate = median(rates[0] for rates in rounds)
     _print_row("three Structs in, a Struct out, 256 in flight", f"{rate:,.0f} per second")

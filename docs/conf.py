@@ -10,6 +10,7 @@ project_copyright = "the authors of WRaft, Apache License 2.0"
 extensions = [
     "myst_parser",
     "sphinx.ext.autodoc",
+    "tools.documentation.aliases",
     "tools.documentation.command_lines",
     "tools.documentation.navigation",
     "tools.documentation.references",
@@ -21,6 +22,7 @@ include_patterns = [
     "docs/**.md",
     "packages/*/README.md",
     "apps/*/README.md",
+    "examples/README.md",
     "examples/*/README.md",
     "deploy/**.md",
     "benchmarks/README.md",

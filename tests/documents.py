@@ -5,7 +5,7 @@ import tomllib
 from pathlib import Path
 
 from tools.harness.repository import ROOT
-from wraft.cli.unstable.options import how_to_install
+from wraft.cli.options import how_to_install
 
 PLACES = ("*.md", "docs/**/*.md", "packages/*/*.md", "apps/*/*.md", "examples/*/*.md")
 DOCUMENTS = sorted(path for place in PLACES for path in ROOT.glob(place))
@@ -14,7 +14,7 @@ OURS = {
     for group in ("packages", "apps", "examples")
     for path in sorted(ROOT.glob(f"{group}/*/pyproject.toml"))
 }
-CONSTRAINTS = "wraft-packages.txt"
+CONSTRAINTS = "requirements/wraft-packages.txt"
 
 
 def blocks(document: Path, *languages: str) -> list[str]:

@@ -15,21 +15,21 @@ class KeyValue(Struct):
 
     @command
     def put(self, _context: Context, key: str, value: str) -> str | None:
-        """Set ``key`` to ``value``."""
+        """Set `key` to `value`."""
         before = self.items.get(key)
         self.items[key] = value
         return before
 
     @command
     def delete(self, _context: Context, key: str) -> str | None:
-        """Remove ``key`` if it exists."""
+        """Remove `key` if it exists."""
         return self.items.pop(key, None)
 
     @command
     def compare_and_set(
         self, _context: Context, key: str, expected: str | None, value: str
     ) -> str | None:
-        """Set ``key`` to ``value`` if it currently equals ``expected``, where None means absent."""
+        """Set `key` to `value` if it currently equals `expected`, where None means absent."""
         before = self.items.get(key)
         if before == expected:
             self.items[key] = value

@@ -1,12 +1,12 @@
-"""The virtual clock of the async tests in ``tests/unit`` and ``tests/conformance``.
+"""The virtual clock of the async tests in `tests/unit` and `tests/conformance`.
 
 When every task is waiting, the clock jumps to the next timer. Sleeping therefore costs nothing, and
 a busy machine cannot make a timeout expire. A socket, thread or process would lose every race
-against such a clock, so creating one fails the test: mark it ``real_clock`` instead.
+against such a clock, so creating one fails the test: mark it `real_clock` instead.
 
 No library fits. looptime (0.8, 0.9) installs a plugin that crashes every pytest run without
 pytest-asyncio, including those of the tutorials. Both it and async-solipsism replace only
-``loop.time()``, whereas members read ``time.monotonic()`` and ``time.time()``.
+`loop.time()`, whereas members read `time.monotonic()` and `time.time()`.
 """
 
 import asyncio
@@ -34,11 +34,11 @@ _REAL_TIME_ONLY = (
     "asyncio.AbstractEventLoop.create_unix_server",
 )
 _WITH_DEFAULT_CLOCKS = (Environment,)
-"""Their default arguments were bound on import, so patching ``time`` does not reach them."""
+"""Their default arguments were bound on import, so patching `time` does not reach them."""
 
 
 class TimerLoop(asyncio.BaseEventLoop):
-    """An event loop without I/O, which waits by calling ``time.sleep``. It also runs in Pyodide."""
+    """An event loop without I/O, which waits by calling `time.sleep`. It also runs in Pyodide."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -52,7 +52,7 @@ class TimerLoop(asyncio.BaseEventLoop):
         return []
 
     def _process_events(self, events: list[Any]) -> None:
-        """Do nothing: ``select`` returns no events."""
+        """Do nothing: `select` returns no events."""
 
     def _write_to_self(self) -> None:
         """Do nothing: no other thread needs to wake this loop."""
@@ -63,7 +63,7 @@ class TimerLoop(asyncio.BaseEventLoop):
 
 @contextmanager
 def virtual_time() -> Iterator[None]:
-    """Stop the clocks of ``time``, so that only ``time.sleep`` advances them."""
+    """Stop the clocks of `time`, so that only `time.sleep` advances them."""
     elapsed, is_active = 0.0, True
 
     def virtual(real: Callable[[], float]) -> Callable[[], float]:

@@ -18,7 +18,7 @@ async def eventually(condition: Callable[[], Awaitable[T | None]], what: str = "
 @overload
 async def eventually(condition: Callable[[], T | None], what: str = "") -> T: ...
 async def eventually(condition: Callable[[], object], what: str = "") -> object:
-    """Wait until ``condition`` returns a true value, or an awaitable of one, and return it."""
+    """Wait until `condition` returns a true value, or an awaitable of one, and return it."""
     __tracebackhide__ = True
     start = anyio.current_time()
     with anyio.move_on_after(TIMEOUT):
@@ -37,7 +37,7 @@ def wait_until(
     *,
     sleep: Callable[[float], object] = time.sleep,
 ) -> T:
-    """Block until ``condition`` returns a true value, and return it.
+    """Block until `condition` returns a true value, and return it.
 
     :param what: describes the condition; a function is called only after a timeout
     """

@@ -66,7 +66,9 @@ class Comparison:
 
 def _plain(load: Load) -> Load:
     """Return the corresponding load of plain writes at the leader."""
-    return next(known for known in LOADS if known == Load(known.name, load.outstanding, setup=load.setup))
+    return next(
+        known for known in LOADS if known == Load(known.name, load.outstanding, setup=load.setup)
+    )
 
 
 def _reference(load: Load) -> tuple[str, str]:

@@ -8,7 +8,7 @@ from shared import Counter
 
 from wraft.core import Node, Unavailable
 from wraft.core.memory import MemoryStorage
-from wraft.transport.common import Durability, new_key, new_member_id
+from wraft.transport.common import Durability, new_key, new_node_id
 from wraft.transport.webrtc.native import NativeTransport
 
 
@@ -19,7 +19,7 @@ async def main(key: str = "") -> None:
     print(f"Key: {key}\nPage: http://localhost:8000/#{key}", flush=True)
     async with Node(
         Counter(),
-        node_id=new_member_id(),
+        node_id=new_node_id(),
         storage=MemoryStorage(),
         transport=NativeTransport("ws://localhost:8765/v1", key),
         bootstrap=is_new,

@@ -14,7 +14,7 @@ from typing import Any
 
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site, member_hosts, serve_folder
-from wraft.transport.common.unstable import LINK_QUERY
+from wraft.transport.common.cluster_key import LINK_QUERY
 
 APPS = (
     *("apps/todo", "apps/booking", "apps/bench", "examples/chat", "examples/shared_cursors"),

@@ -8,11 +8,11 @@ import msgspec
 from tests.compatibility.kept import kept
 from tests.unit.transport.webrtc.signalling.recorded_client import RecordedClient, Sent
 from wraft.introducer import _frames as frames
-from wraft.transport.common.unstable import framing, room_id
-from wraft.transport.common.unstable.peer_protocol import Handshake
-from wraft.transport.common.unstable.signalling import ServerFrame
+from wraft.transport.common import framing, signalling
+from wraft.transport.common.cluster_key import room_id
+from wraft.transport.common.peer_protocol import Handshake
+from wraft.transport.common.signalling import ServerFrame
 from wraft.transport.webrtc import SignalIgnored
-from wraft.transport.webrtc._signalling import frames as signalling
 from wraft.transport.webrtc._signalling.signals import Authenticator, read_body
 
 KEY = "0123456789abcdef" * 2

@@ -249,7 +249,7 @@ class LosesAppendsInsideDone(MemoryStorage):
 
 
 class ReordersAppendsInsideDone(SlowStorage):
-    """Stores a record from inside ``done`` before those that are pending."""
+    """Stores a record from inside `done` before those that are pending."""
 
     in_done = False
 
@@ -275,7 +275,7 @@ class CallsDoneAfterClose(SlowStorage):
 
 
 class LeavesCallbacksScheduled(MemoryStorage):
-    """Stores immediately, and does not wait for its callbacks in ``close``."""
+    """Stores immediately, and does not wait for its callbacks in `close`."""
 
     def append(self, record: bytes, done: Done, *, sync: bool = False) -> None:
         super().append(record, partial(_call_soon, done))
@@ -319,7 +319,7 @@ class CannotReplaceTornRecord(MemoryStorage):
 
 
 class HidesThatItTears(MemoryStorage):
-    """Its suite has the hook ``tear``, but it does not return ``may_tear``."""
+    """Its suite has the hook `tear`, but it does not return `may_tear`."""
 
 
 # --- checkpoints ----------------------------------------------------------------------------------

@@ -16,7 +16,7 @@ PeersChanged = Callable[[frozenset[str]], None]
 
 
 class Wrapper(MemoryTransport):
-    """Correct: passes everything on. Subclasses override ``on_payload`` and ``on_peers``."""
+    """Correct: passes everything on. Subclasses override `on_payload` and `on_peers`."""
 
     own = ""
     pass_payload: Deliver
@@ -315,7 +315,7 @@ class CallsBackAfterStop(Wrapper):
 
 
 class CompletesHandshakeAfterStop(Wrapper):
-    """Reports a new peer after a handshake of a few turns, which ``stop`` does not cancel."""
+    """Reports a new peer after a handshake of a few turns, which `stop` does not cancel."""
 
     known: frozenset[str] = frozenset()
 
@@ -466,7 +466,7 @@ class DialsInTurn(SocketTransport):
 
 
 class ReadsLengthOnce(SocketTransport):
-    """Assumes that ``read(4)`` returns four bytes."""
+    """Assumes that `read(4)` returns four bytes."""
 
     async def _serve(
         self, peer: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter

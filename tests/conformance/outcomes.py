@@ -12,7 +12,7 @@ BOTH_TIERS = pytest.mark.parametrize("slow", [False, pytest.param(True, marks=py
 
 
 def names(suite: type[Any]) -> set[str]:
-    """Return the tests of a suite, without ``test_``."""
+    """Return the tests of a suite, without `test_`."""
     return {name.removeprefix("test_") for name in dir(suite) if name.startswith("test_")}
 
 

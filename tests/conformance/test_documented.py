@@ -1,4 +1,4 @@
-"""The suites run as ``docs/how_to/testing.md`` says."""
+"""The suites run as `docs/how_to/testing.md` says."""
 
 import re
 import subprocess

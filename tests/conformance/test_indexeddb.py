@@ -1,6 +1,6 @@
 """IndexedDbStorage passes the storage suite, with a simulated database.
 
-``tests/browser/storage`` runs the suite in real browsers.
+`tests/browser/storage` runs the suite in real browsers.
 """
 
 from tests.fakes.indexeddb import QUOTA, FakeIndexedDb, fake_browser

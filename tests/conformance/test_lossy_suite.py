@@ -13,7 +13,7 @@ Done = Callable[[Exception | None], None]
 
 
 class LossyStorage(MemoryStorage):
-    """Correct: ``starts`` and ``synced`` are in the safe place, all else in the fast one."""
+    """Correct: `starts` and `synced` are in the safe place, all else in the fast one."""
 
     def __init__(self) -> None:
         super().__init__()

@@ -20,7 +20,11 @@ def only(whole: object, *names: str) -> Any:
 
 @pytest.mark.parametrize(
     "wrap",
-    [lambda transport: transport, CombinedTransport, lambda transport: PartitionedTransport(transport, Partitions())],
+    [
+        lambda transport: transport,
+        CombinedTransport,
+        lambda transport: PartitionedTransport(transport, Partitions()),
+    ],
     ids=["alone", "combined", "partitioned"],
 )
 async def test_members_replicate_with_minimal_parts(wrap: Callable[[Any], Any]) -> None:

@@ -30,7 +30,7 @@ class TestSqlite(StorageConformance):
     async def crash(self, storage: Storage) -> None:
         """Copy the files, and use the copy from now on. The storage's thread may still write.
 
-        ``tests/unit/storage/sqlite/test_crashes.py`` kills real processes.
+        `tests/unit/storage/sqlite/test_crashes.py` kills real processes.
         """
         self.crashes += 1
         after = self.path.with_name(f"after-{self.crashes}.db")

@@ -47,7 +47,9 @@ def pinned_versions(requirements: str) -> set[tuple[str, str]]:
 def documented(text: str) -> str:
     """Return the guide's first block of commands that contains this text."""
     blocks: list[str] = re.findall(r"```sh\n(.*?)```", GUIDE.read_text(), re.DOTALL)
-    return re.sub(r"(a\.)?example\.org", "localhost", next(block for block in blocks if text in block))
+    return re.sub(
+        r"(a\.)?example\.org", "localhost", next(block for block in blocks if text in block)
+    )
 
 
 def assert_no_service_runs_as_root(folder: Path) -> None:

@@ -14,9 +14,9 @@ from websockets.asyncio.client import connect
 from tests.deploy.files import adapted
 from tests.headless.coturn import listening
 from tools.harness.certificates import self_signed
-from wraft.transport.common import new_member_id
-from wraft.transport.common.unstable.signalling import PROTOCOL
-from wraft.transport.webrtc.unstable import address_for_room
+from wraft.transport.common import new_node_id
+from wraft.transport.common.introducer_addresses import address_for_room
+from wraft.transport.common.signalling import PROTOCOL
 
 
 def configuration(directory: Path, port: int, tls_port: int) -> tuple[str, Path]:
@@ -37,7 +37,7 @@ def configuration(directory: Path, port: int, tls_port: int) -> tuple[str, Path]
 async def use_relays(introducer: str) -> list[str]:
     """Send a packet through each TURN server that an introducer names, and return their URLs."""
     room = "0" * 64
-    join = {"type": "join", "protocol": PROTOCOL, "room": room, "member": new_member_id()}
+    join = {"type": "join", "protocol": PROTOCOL, "room": room, "member": new_node_id()}
     async with connect(address_for_room(introducer, room), proxy=None) as websocket:
         await websocket.send(json.dumps(join))
         servers = json.loads(await websocket.recv())["ice_servers"]

@@ -6,7 +6,7 @@ import asyncio
 import time
 from random import Random
 
-from wraft.transport.common.unstable.signalling import Joined, Left, ServerFrame, Welcome
+from wraft.transport.common.signalling import Joined, Left, ServerFrame, Welcome
 from wraft.transport.webrtc import IntroducerChanged, IntroducerState, SignalIgnored, TransportEvent
 from wraft.transport.webrtc._signalling.client import IntroducerClient
 from wraft.transport.webrtc._signalling.frames import SocketOwner

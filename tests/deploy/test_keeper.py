@@ -13,7 +13,7 @@ from tools.harness.introducer import IntroducerProcess
 from tools.harness.keeper_client import KeeperClient
 from tools.harness.ports import free_ports
 from tools.harness.postgresql import Postgresql
-from wraft.transport.keeper._frames import Peers
+from wraft.transport.keeper.frames import Peers
 
 ROOMS = range(16)
 

@@ -147,7 +147,7 @@ asyncio.run(main())
 """,
     "wraft-transport-common": """
 from wraft.transport.common import Durability, new_key
-from wraft.transport.common.unstable import durability_of
+from wraft.transport.common.cluster_key import durability_of
 
 assert durability_of(new_key(Durability.DISK)) is Durability.DISK
 """,

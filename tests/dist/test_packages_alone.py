@@ -72,14 +72,20 @@ def declared(name: str, *, extras: bool = False) -> list[Requirement]:
         with (PROJECTS[name] / "pyproject.toml").open("rb") as file:
             table = tomllib.load(file)["project"]
         optional = [
-            requirement for extra in table.get("optional-dependencies", {}).values() for requirement in extra
+            requirement
+            for extra in table.get("optional-dependencies", {}).values()
+            for requirement in extra
         ]
         required = table.get("dependencies", [])
         if PROJECTS[name].parent.name == "apps":  # `wraft web` adds these to each page.
             required += ["wraft-core", "wraft-transport-common", "wraft-web"]
         return [Requirement(line) for line in (optional if extras else required)]
     requirements = map(Requirement, distribution(name).requires or ())
-    return [requirement for requirement in requirements if requirement.marker is None or requirement.marker.evaluate({"extra": ""})]
+    return [
+        requirement
+        for requirement in requirements
+        if requirement.marker is None or requirement.marker.evaluate({"extra": ""})
+    ]
 
 
 def needed_by(name: str) -> set[str]:
@@ -127,7 +133,9 @@ def test_a_package_can_be_imported_alone(
             ZipFile(wheels[needed]).extractall(dependencies)
         else:
             link(needed, dependencies)
-    optional = PYODIDE | {import_name(requirement.name) for requirement in declared(name, extras=True)}
+    optional = PYODIDE | {
+        import_name(requirement.name) for requirement in declared(name, extras=True)
+    }
     printed = run(
         *("-S", "-W", "error", "-c", IMPORT_ALL, import_name(name), *sorted(optional)),
         cwd=tmp_path,
@@ -141,7 +149,9 @@ def test_a_package_declares_what_it_imports() -> None:
     owners = {top: set(map(canonicalize_name, of)) for top, of in packages_distributions().items()}
     undeclared = set()
     for name, folder in PROJECTS.items():
-        needs = [requirement.name for requirement in (*declared(name), *declared(name, extras=True))]
+        needs = [
+            requirement.name for requirement in (*declared(name), *declared(name, extras=True))
+        ]
         known = (*sys.stdlib_module_names, *PYODIDE, *map(import_name, [name, *needs]))
         known += ("typing_extensions",)  # Type checkers bring it. The test above needs none.
         prefixes = tuple(f"{package}." for package in known)

@@ -119,7 +119,9 @@ class FakeDatabase:
     def _disconnect(self) -> None:
         stored = self.stored
         if not stored.transactions:
-            stored.connections = [connection for connection in stored.connections if connection.is_open]
+            stored.connections = [
+                connection for connection in stored.connections if connection.is_open
+            ]
             stored.waiting = [run for run in stored.waiting if not run()]
 
 

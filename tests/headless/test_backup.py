@@ -20,7 +20,7 @@ from wraft.node import Client
 from wraft.node._data_directory import BackupFile, read_identity
 from wraft.node._errors import ExitCode
 from wraft.node._service.messages import PAGE_BYTES
-from wraft.transport.common.unstable import ClientToken
+from wraft.transport.common.client_token import ClientToken
 
 pytestmark = only_tcp
 

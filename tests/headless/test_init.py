@@ -92,7 +92,9 @@ def test_init_at_all_members_concurrently_completes_at_most_one_cluster(
     for member in members:
         member.start_without_waiting()
     with ThreadPoolExecutor() as threads:
-        results = threads.map(lambda member: wraft_process("init", "--data", member.directory), members)
+        results = threads.map(
+            lambda member: wraft_process("init", "--data", member.directory), members
+        )
         codes = [result.code for result in results]
     if any(
         member.status["peers"]["other_clusters"] for member in members

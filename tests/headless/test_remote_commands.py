@@ -10,7 +10,7 @@ import pytest
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import Cluster, Result, wraft
 from wraft.node._errors import ExitCode
-from wraft.transport.common.unstable import new_token
+from wraft.transport.common.client_token import new_token
 
 pytestmark = only_tcp
 

@@ -407,7 +407,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a recorded Hello opens a keeper's room",
         "test_a_stranger_gets_only_a_refusal",
-        "transport/keeper/_frames.py",
+        "transport/keeper/frames.py",
         'hello 1", nonce, member',
         'hello 1", member',
     ),

@@ -21,13 +21,13 @@ _SITE_CACHE = "build/wraft-web"
 
 
 class Mutant(NamedTuple):
-    """A bug that breaks a guarantee: it replaces ``right`` with ``wrong`` in one file."""
+    """A bug that breaks a guarantee: it replaces `right` with `wrong` in one file."""
 
     name: str
     test: str
-    """The name of the test function that must fail. It must be unique under ``tests``."""
+    """The name of the test function that must fail. It must be unique under `tests`."""
     file: str
-    """Relative to the package ``wraft``, such as ``core/_keeper.py``, or to an app's ``src``."""
+    """Relative to the package `wraft`, such as `core/_keeper.py`, or to an app's `src`."""
     right: str
     wrong: str
 

@@ -185,7 +185,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "members store the secret as their key",
         "test_no_file_of_a_member_has_the_secret",
-        "transport/common/_client_token.py",
+        "transport/common/client_token.py",
         'hmac.digest(secret, b"Server Key", "sha256")',
         "secret",
     ),
@@ -199,7 +199,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "the stored key of a token opens a connection",
         "test_what_members_store_is_no_token_and_a_stranger_learns_nothing",
-        "transport/common/_client_token.py",
+        "transport/common/client_token.py",
         'b"Client Key"',
         'b"Server Key"',
     ),
@@ -227,7 +227,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "the log contains the key that signs for a token",
         "test_who_poses_as_the_cluster_with_its_log_does_not_get_the_token",
-        "transport/common/_client_token.py",
+        "transport/common/client_token.py",
         'b"Server Key"',
         'b"Client Key"',
     ),
@@ -249,7 +249,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a member changes its key beside a keeper",
         "test_a_kept_key_cannot_be_one_of_two",
-        "transport/common/_cluster_key.py",
+        "transport/common/cluster_key.py",
         "Kind.KEPT in map(kind_of, keys):",
         "kind_of(keys[0]) != kind_of(keys[1]):",
     ),
@@ -271,7 +271,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a clone that lacks a start of the original continues",
         "test_an_older_clone_stops_before_it_votes",
-        "transport/common/unstable/fencing.py",
+        "transport/common/fencing.py",
         "if is_lacking and older not in",
         "if False and older not in",
     ),

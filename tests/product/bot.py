@@ -13,13 +13,13 @@ from wraft.core import Config, Node, RaftError
 from wraft.core.errors import InvalidState
 from wraft.core.memory import MemoryStorage
 from wraft.node import Member
-from wraft.transport.common import new_member_id
+from wraft.transport.common import new_node_id
 
 
 def new_disk() -> dict[str, Any]:
     """Return options that act as a data directory, whose threads cannot run in virtual time."""
     config = Config(voter_priority=0, is_volatile=False)
-    return {"storage": MemoryStorage(), "node_id": new_member_id(""), "config": config}
+    return {"storage": MemoryStorage(), "node_id": new_node_id(""), "config": config}
 
 
 class Bot:

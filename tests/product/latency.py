@@ -59,7 +59,9 @@ async def keep_writing(device: VirtualDevice, times: int) -> float:
 
 
 def elections() -> int:
-    return max(value.status().term for value in gc.get_objects() if type(value) is Node) >> RANDOM_BITS
+    return (
+        max(value.status().term for value in gc.get_objects() if type(value) is Node) >> RANDOM_BITS
+    )
 
 
 async def partners_see_a_change(world: VirtualWorld) -> None:

@@ -249,7 +249,9 @@ class Oracle:
 
     def _check_intended(self, text: str) -> None:
         item, _, mark = text.partition(": ")
-        marked = (fact.removesuffix(f": {mark}") for fact in self._facts if fact.endswith(f": {mark}"))
+        marked = (
+            fact.removesuffix(f": {mark}") for fact in self._facts if fact.endswith(f": {mark}")
+        )
         if self._original(item) not in map(self._original, marked):
             raise BrokenPromise("the intended item", f"nobody asked for {text}")
 

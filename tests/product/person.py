@@ -18,7 +18,7 @@ from tests.product.oracle import (
 )
 from tests.product.world import Connectivity, Element, ScriptedDevice
 from wraft.transport.common import Durability
-from wraft.transport.common.unstable import durability_of
+from wraft.transport.common.cluster_key import durability_of
 
 if TYPE_CHECKING:
     from tests.product.story import Story
@@ -46,7 +46,9 @@ def pick(choices: Sequence[T], number: int) -> T:
 def dialog_of(page: Element) -> Element | None:
     """Return the dialog in front."""
     shown = [dialog for dialog in page.all("<dialog") if dialog.text]
-    return next((dialog for dialog in shown if dialog.matches(".question")), shown[-1] if shown else None)
+    return next(
+        (dialog for dialog in shown if dialog.matches(".question")), shown[-1] if shown else None
+    )
 
 
 class Person:
@@ -220,7 +222,9 @@ class Person:
     async def do_delete(self, number: int) -> None:
         row, _ = await self._row(number, "<button")
         buttons = row.element.all("<button")
-        button = pick([button for button in buttons if button.matches(".destroy") or button.text == "✕"], 0)
+        button = pick(
+            [button for button in buttons if button.matches(".destroy") or button.text == "✕"], 0
+        )
         self._oracle.on_removed(row.text)
         await self.click(button)
         if button.text == "✕":
@@ -440,7 +444,9 @@ class Person:
     async def _pick_somebody(self, number: int) -> str:
         """Tap a name that the page offers, and return it."""
         page = await self._open_name_dialog()
-        button = pick([option for option in page.all("known-person") if option.text != self.name], number)
+        button = pick(
+            [option for option in page.all("known-person") if option.text != self.name], number
+        )
         await self.click(button)
         return button.text
 

@@ -40,9 +40,9 @@ from wraft.core import Viewer
 from wraft.core.memory import MemoryStorage
 from wraft.keeper._sqlite import FILE_NAME
 from wraft.transport.common import Kind
-from wraft.transport.common.unstable import kind_of
+from wraft.transport.common.cluster_key import kind_of
 from wraft.transport.keeper import view_key_of
-from wraft.transport.keeper._frames import room_of
+from wraft.transport.keeper.frames import room_of
 from wraft.transport.keeper.native import NativePlatform
 
 _STEP = re.compile(r"(?:(\w+)\.)?([a-z]+)(\d*)(!?)")
@@ -180,7 +180,10 @@ class Story:
     def _on_shipped(self, number: int) -> None:
         self._shipped.add(number)
         versions = versions_of(self._plan.app)
-        if any(versions[version].releases - versions[self._deployed].releases for version in self._shipped):
+        if any(
+            versions[version].releases - versions[self._deployed].releases
+            for version in self._shipped
+        ):
             self._false_reasons.discard(_SITE_LACKS_RELEASE)
         if self._deployed == BROKEN:
             self._false_reasons.discard(_MIGRATE_FAILS)
@@ -442,6 +445,11 @@ class Story:
             for key in self.keys:
                 await person.visit(key)
                 await self.wait(_PAUSE)
+                if "may be missing" in (await person.look()).text_of("saving"):
+                    await self.wait(_LONG_PAUSE)  # A crashed tab shows its data after a recovery.
+                    with suppress(Unavailable):
+                        await person.do_force(0)
+                    await self.wait(_PAUSE)
                 readable += (await person.app()).text
                 for button in (await person.look()).all("save-old-version"):
                     readable += await person.device.download(button) or ""
@@ -509,7 +517,9 @@ class Story:
             if kind_of(self.keys[-1]) is Kind.DEVICES:
                 return None
             had_added = not to_add
-            pages = [await self._take_turn(person, to_add, is_patient=number < 2) for person in people]
+            pages = [
+                await self._take_turn(person, to_add, is_patient=number < 2) for person in people
+            ]
             have_one_link = all(person.key == self.keys[-1] for person in people)
             agree = all(saved_facts(page) == saved_facts(pages[0]) for page in pages)
             if had_added and have_one_link and agree and all(map(_is_settled, pages)):

@@ -10,7 +10,7 @@ from tests.product.bot import Bot
 from tests.product.versions import Version
 from wraft.node import Member
 from wraft.transport.common import new_key
-from wraft.transport.common.unstable import room_id
+from wraft.transport.common.cluster_key import room_id
 
 
 class Stranger(Bot):

@@ -49,7 +49,9 @@ async def idle_traffic(world: VirtualWorld) -> None:
         for (end, data), _ in send.call_args_list
         for side in (end, end.remote)
     ]
-    leader, *others = (sum(size for at, size in sizes if at is device) * 60 / 1e6 for device in devices)
+    leader, *others = (
+        sum(size for at, size in sizes if at is device) * 60 / 1e6 for device in devices
+    )
     print(f"Idle MB an hour, without ICE: {leader:.2f} at the leader, {max(others):.2f} elsewhere")
     assert leader < 4
     assert max(others) < 2

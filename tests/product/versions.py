@@ -109,7 +109,9 @@ def check_saved_file(text: str) -> None:
         raise BrokenPromise("a copy is complete", "people cannot read the file")
     if (marks := file["state"].get("marks")) and marks != ["default", "added"]:
         raise BrokenPromise("a copy is complete", f"a shared list has become {marks}")
-    listed = [item_id for key, ids in file["state"].items() if "reminders" in key for item_id in ids]
+    listed = [
+        item_id for key, ids in file["state"].items() if "reminders" in key for item_id in ids
+    ]
     if listed != sorted(map(int, file.get("timers", ()))):
         raise BrokenPromise("a copy is complete", f"{file.get('timers')} are not {listed}")
 
@@ -213,7 +215,9 @@ def _follow_rename(view: str) -> str:
 def _edit(source: str, number: int) -> str:
     module = ast.parse(source)
     state = [node for node in module.body if isinstance(node, ast.ClassDef)][-1]
-    (add,) = (node for node in state.body if isinstance(node, ast.FunctionDef) and node.name == "add")
+    (add,) = (
+        node for node in state.body if isinstance(node, ast.FunctionDef) and node.name == "add"
+    )
     if add.args.args[1].arg != "context":  # The later versions set timers.
         module.body.insert(1, ast.parse("from wraft.core import Context").body[0])
         add.args.args.insert(1, ast.arg("context", ast.Name("Context")))

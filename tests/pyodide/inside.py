@@ -36,7 +36,7 @@ def new_event_loop() -> asyncio.AbstractEventLoop:
     """Return a loop for the tests that do not run in virtual time.
 
     Pyodide's own loop returns to JavaScript between two iterations, which is impossible within a
-    call of ``pytest.main``.
+    call of `pytest.main`.
     """
     from tests.virtual_time import TimerLoop  # This imports anyio, which pytest must import first.
 
@@ -48,7 +48,7 @@ class FewExamples:
 
     @pytest.hookimpl(trylast=True)
     def pytest_configure(self) -> None:
-        """Replace the profile that ``conftest.py`` has loaded."""
+        """Replace the profile that `conftest.py` has loaded."""
         from hypothesis import settings  # pytest must import it first, to rewrite its assertions.
 
         settings.register_profile("few", max_examples=5)

@@ -177,19 +177,19 @@ class ScriptedCluster:
         assert self.campaign(member), f"{member} was not elected"
 
     def propose(self, member: NodeId, data: bytes) -> RequestId:
-        """Propose a command at any member; see ``answer``."""
+        """Propose a command at any member; see `answer`."""
         self._requests += 1
         self.step(member, Proposed(self._requests, data))
         return self._requests
 
     def read(self, member: NodeId) -> RequestId:
-        """Request a linearizable read at any member; see ``seen``."""
+        """Request a linearizable read at any member; see `seen`."""
         self._requests += 1
         self.step(member, ReadRequested(self._requests))
         return self._requests
 
     def change(self, member: NodeId, voters: Iterable[NodeId], *, expected_index: Index) -> str:
-        """Request these voters, and the removal of all others; see ``reply``."""
+        """Request these voters, and the removal of all others; see `reply`."""
         now = self.raft(member).configuration
         voters = set(voters)
         change = MembersChange(
@@ -204,7 +204,7 @@ class ScriptedCluster:
         return name
 
     def transfer(self, member: NodeId, to: NodeId | None = None) -> str:
-        """Request a leadership transfer; see ``reply`` and ``leaders``."""
+        """Request a leadership transfer; see `reply` and `leaders`."""
         name, attempt = self._name()
         self.step(member, OperationRequested(TransferRequest(name, attempt, to)))
         return name
@@ -231,7 +231,7 @@ class ScriptedCluster:
         raise AssertionError("the members never stop sending messages")
 
     def deliver(self, sender: NodeId, receiver: NodeId, count: int | None = None) -> int:
-        """Deliver the messages on a link, or the oldest ``count``. Returns how many there were."""
+        """Deliver the messages on a link, or the oldest `count`. Returns how many there were."""
         queue = self._links.get((sender, receiver), deque())
         number = len(queue) if count is None else min(count, len(queue))
         for _ in range(number):
@@ -259,9 +259,9 @@ class ScriptedCluster:
         raise AssertionError("the members never stop sending messages")
 
     def cut(self, one: NodeId, other: NodeId, *, both: bool = True) -> None:
-        """Drop all messages from one member to the other, and in both directions if ``both``.
+        """Drop all messages from one member to the other, and in both directions if `both`.
 
-        The transports do not report it; see ``connect``.
+        The transports do not report it; see `connect`.
         """
         for link in ((one, other), (other, one))[: 1 + both]:
             self._cut.add(link)
@@ -311,11 +311,11 @@ class ScriptedCluster:
     # --- storages and crashes ---------------------------------------------------------------------
 
     def slow(self, member: NodeId) -> None:
-        """From now on, a member's writes become durable only when ``persist`` is called."""
+        """From now on, a member's writes become durable only when `persist` is called."""
         self._members[member].slow = True
 
     def persist(self, member: NodeId, count: int | None = None) -> None:
-        """Make all writes of a member durable, or the oldest ``count``."""
+        """Make all writes of a member durable, or the oldest `count`."""
         self.raft(member)
         self._members[member].persist(self.now, count)
 
@@ -332,7 +332,7 @@ class ScriptedCluster:
                 del self._links[link]
 
     def start(self, *members: NodeId) -> None:
-        """Start members from their journals. This also undoes ``slow``."""
+        """Start members from their journals. This also undoes `slow`."""
         for member in members:
             self._members[member].start(self.config, self.now)
 

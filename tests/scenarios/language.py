@@ -10,10 +10,10 @@
     propose a x=1
       write 1 at a
 
-Indented lines are results, and lines with ``#`` are comments. ``run`` returns a script with its
-results. ``check`` compares them with a file, or writes them to it.
+Indented lines are results, and lines with `#` are comments. `run` returns a script with its
+results. `check` compares them with a file, or writes them to it.
 
-Time passes and messages are delivered only when a command says so; see ``COMMANDS``.
+Time passes and messages are delivered only when a command says so; see `COMMANDS`.
 
 Each command's docstring starts with an example. A command returns the lines to write below it.
 """
@@ -79,7 +79,7 @@ class ScriptContext:
         return self._cluster
 
     def require_setup(self) -> None:
-        """Raise ``ValueError`` if the cluster has already been created."""
+        """Raise `ValueError` if the cluster has already been created."""
         if self._cluster is not None:
             raise ValueError("this command must come before all others")
 
@@ -141,7 +141,7 @@ Lines: TypeAlias = Iterable[str]
 
 
 Command: TypeAlias = Callable[[ScriptContext, Arguments], Lines]
-"""Raises ``ValueError`` for invalid arguments, and ``LookupError`` for a member that does not exist
+"""Raises `ValueError` for invalid arguments, and `LookupError` for a member that does not exist
 or is stopped."""
 
 
@@ -151,7 +151,7 @@ def _require_no_arguments(arguments: Arguments) -> None:
 
 
 def _parse_link(text: str) -> tuple[NodeId, NodeId]:
-    """Parse ``a->b``."""
+    """Parse `a->b`."""
     sender, arrow, receiver = text.partition("->")
     if not arrow:
         raise ValueError(f"{text!r} is not a link such as a->b")
@@ -159,7 +159,7 @@ def _parse_link(text: str) -> tuple[NodeId, NodeId]:
 
 
 def _parse_seconds(text: str) -> float:
-    """Parse ``100ms`` or ``2s``."""
+    """Parse `100ms` or `2s`."""
     found = re.fullmatch(r"([\d.]+)(ms|s)", text)
     if found is None:
         raise ValueError(f"{text!r} is not a time such as 100ms or 2s")
@@ -174,42 +174,42 @@ def _describe_message(sender: NodeId, receiver: NodeId, message: Message) -> str
 
 
 def members(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``members a b c``: name all members. They are voters unless later commands say otherwise."""
+    """`members a b c`: name all members. They are voters unless later commands say otherwise."""
     script.require_setup()
     script.members = list(arguments)
     return ()
 
 
 def voters(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``voters a b``: the voters of the first configuration, which is entry 1."""
+    """`voters a b`: the voters of the first configuration, which is entry 1."""
     script.require_setup()
     script.voters = list(arguments)
     return ()
 
 
 def learners(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``learners c``: the learners of the first configuration."""
+    """`learners c`: the learners of the first configuration."""
     script.require_setup()
     script.learners = list(arguments)
     return ()
 
 
 def log(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``log a 1 1 2``: the terms of the entries in a member's log."""
+    """`log a 1 1 2`: the terms of the entries in a member's log."""
     script.require_setup()
     script.logs[arguments[0]] = [int(term) for term in arguments[1:]]
     return ()
 
 
 def term(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``term 4 a b``: the term of these members, if it is not that of their last entry."""
+    """`term 4 a b`: the term of these members, if it is not that of their last entry."""
     script.require_setup()
     script.terms.update(dict.fromkeys(arguments[1:], int(arguments[0])))
     return ()
 
 
 def config(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``config target_size 5``: a setting of ``Config``."""
+    """`config target_size 5`: a setting of `Config`."""
     script.require_setup()
     name, value = arguments
     if name not in Config.__struct_fields__:
@@ -225,26 +225,26 @@ _MESSAGES: Final[dict[str, Any]] = {kind.__name__: kind for kind in get_args(Mes
 
 
 def campaign(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``campaign a``: expire this member's election timeout first. Only votes are delivered."""
+    """`campaign a`: expire this member's election timeout first. Only votes are delivered."""
     (member,) = arguments
     return () if script.cluster.campaign(member) else (f"{member} is not elected",)
 
 
 def propose(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``propose a x=1``: propose a command at any member."""
+    """`propose a x=1`: propose a command at any member."""
     member, *words = arguments
     request = script.cluster.propose(member, " ".join(words).encode())
     return (script.add_request(member, request, "write"),)
 
 
 def read(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``read a``: request a linearizable read at any member."""
+    """`read a`: request a linearizable read at any member."""
     (member,) = arguments
     return (script.add_request(member, script.cluster.read(member), "read"),)
 
 
 def change(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``change a voters a b c expecting 3``: change the members; others are removed."""
+    """`change a voters a b c expecting 3`: change the members; others are removed."""
     found = re.fullmatch(
         r"(\w+) voters((?: (?!expecting)\w+)*)(?: expecting (\d+))?", " ".join(arguments)
     )
@@ -256,14 +256,14 @@ def change(script: ScriptContext, arguments: Arguments) -> Lines:
 
 
 def transfer(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``transfer a b``: ask "a" for a leadership transfer to "b", or to any voter."""
+    """`transfer a b`: ask "a" for a leadership transfer to "b", or to any voter."""
     member, *to = arguments
     name = script.cluster.transfer(member, *to)
     return (script.add_request(member, name, "transfer"),)
 
 
 def inject(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``inject x->a VoteReply term=9 granted=true pre=false``: deliver a message of your own."""
+    """`inject x->a VoteReply term=9 granted=true pre=false`: deliver a message of your own."""
     sender, receiver = _parse_link(arguments[0])
     kind = _MESSAGES.get(arguments[1])
     if kind is None:
@@ -284,7 +284,7 @@ def inject(script: ScriptContext, arguments: Arguments) -> Lines:
 
 
 def _parse_entry(text: str) -> Entry:
-    """Parse ``4/2``: a command at index 4 of term 2."""
+    """Parse `4/2`: a command at index 4 of term 2."""
     index, _, term = text.partition("/")
     return Entry(int(index), int(term), COMMAND, f"{index} of {term}".encode())
 
@@ -293,7 +293,7 @@ def _parse_entry(text: str) -> Entry:
 
 
 def deliver(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``deliver a->b``, ``deliver a->b 1``: deliver the messages on a link, or the oldest ones."""
+    """`deliver a->b`, `deliver a->b 1`: deliver the messages on a link, or the oldest ones."""
     cluster = script.cluster
     link = _parse_link(arguments[0])
     before = len(cluster.delivered)
@@ -302,7 +302,7 @@ def deliver(script: ScriptContext, arguments: Arguments) -> Lines:
 
 
 def duplicate(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``duplicate a->b AppendEntries``: deliver the last message of this type again."""
+    """`duplicate a->b AppendEntries`: deliver the last message of this type again."""
     link, kind = _parse_link(arguments[0]), arguments[1]
     for sender, receiver, message in reversed(script.cluster.delivered):
         if (sender, receiver) == link and type(message).__name__ == kind:
@@ -312,14 +312,14 @@ def duplicate(script: ScriptContext, arguments: Arguments) -> Lines:
 
 
 def settle(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``settle``: deliver messages until none are left. No time passes."""
+    """`settle`: deliver messages until none are left. No time passes."""
     _require_no_arguments(arguments)
     script.cluster.settle()
     return ()
 
 
 def drop(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``drop a->b``: discard the messages on a link."""
+    """`drop a->b`: discard the messages on a link."""
     link = _parse_link(arguments[0])
     lost = script.cluster.undelivered(*link)
     script.cluster.drop(*link)
@@ -327,7 +327,7 @@ def drop(script: ScriptContext, arguments: Arguments) -> Lines:
 
 
 def cut(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``cut a b``, ``cut a->b``: drop all future messages, in both directions or in one."""
+    """`cut a b`, `cut a->b`: drop all future messages, in both directions or in one."""
     if len(arguments) == 1:
         script.cluster.cut(*_parse_link(arguments[0]), both=False)
     else:
@@ -336,21 +336,21 @@ def cut(script: ScriptContext, arguments: Arguments) -> Lines:
 
 
 def isolate(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``isolate a``: cut all links of these members."""
+    """`isolate a`: cut all links of these members."""
     for member in arguments:
         script.cluster.isolate(member)
     return ()
 
 
 def heal(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``heal``: restore all links."""
+    """`heal`: restore all links."""
     _require_no_arguments(arguments)
     script.cluster.heal()
     return ()
 
 
 def connect(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``connect``: let every transport report its peers."""
+    """`connect`: let every transport report its peers."""
     _require_no_arguments(arguments)
     script.cluster.connect()
     return ()
@@ -360,21 +360,21 @@ def connect(script: ScriptContext, arguments: Arguments) -> Lines:
 
 
 def wait(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``wait 100ms``: let time pass. Timers fire, and messages are delivered immediately."""
+    """`wait 100ms`: let time pass. Timers fire, and messages are delivered immediately."""
     (time,) = arguments
     script.cluster.wait(_parse_seconds(time))
     return ()
 
 
 def sleep(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``sleep 100ms``: let time pass without timers; see ``tick``."""
+    """`sleep 100ms`: let time pass without timers; see `tick`."""
     (time,) = arguments
     script.cluster.now += _parse_seconds(time)
     return ()
 
 
 def tick(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``tick a b``: let these members observe the time and run any timers that are due."""
+    """`tick a b`: let these members observe the time and run any timers that are due."""
     for member in arguments:
         script.cluster.step(member)
     return ()
@@ -384,47 +384,47 @@ def tick(script: ScriptContext, arguments: Arguments) -> Lines:
 
 
 def slow(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``slow a``: from now on, this member's writes become durable only with ``persist``."""
+    """`slow a`: from now on, this member's writes become durable only with `persist`."""
     for member in arguments:
         script.cluster.slow(member)
     return ()
 
 
 def persist(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``persist a``, ``persist a 1``: make all its writes durable, or the oldest ones."""
+    """`persist a`, `persist a 1`: make all its writes durable, or the oldest ones."""
     script.cluster.persist(arguments[0], int(arguments[1]) if len(arguments) > 1 else None)
     return ()
 
 
 def snapshot(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``snapshot a``: make this member take a snapshot and compact its log."""
+    """`snapshot a`: make this member take a snapshot and compact its log."""
     for member in arguments:
         script.cluster.take_snapshot(member)
     return ()
 
 
 def crash(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``crash a b``: stop these members. Non-durable writes and undelivered messages are lost."""
+    """`crash a b`: stop these members. Non-durable writes and undelivered messages are lost."""
     script.cluster.crash(*arguments)
     script.drop_requests(arguments)
     return ()
 
 
 def restart(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``restart a b``: start these members from their journals. This also undoes ``slow``."""
+    """`restart a b`: start these members from their journals. This also undoes `slow`."""
     script.cluster.start(*arguments)
     return ()
 
 
 def lose_records(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``lose_records a 2``: make a stopped member lose its two newest records."""
+    """`lose_records a 2`: make a stopped member lose its two newest records."""
     member, count = arguments
     script.cluster.stopped_journal(member).lose_records(int(count))
     return ()
 
 
 def recover(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``recover c``: make a stopped member the only voter of a new generation."""
+    """`recover c`: make a stopped member the only voter of a new generation."""
     (survivor,) = arguments
     recovery = script.cluster.recover(survivor)
     removed = " ".join(recovery.gone)
@@ -435,26 +435,26 @@ def recover(script: ScriptContext, arguments: Arguments) -> Lines:
 
 
 def state(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``state``, ``state a b``: the consensus state of all members, or of these."""
+    """`state`, `state a b`: the consensus state of all members, or of these."""
     return [f"{member} {script.describe(member)[0]}" for member in arguments or script.members]
 
 
 def configuration(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``configuration``, ``configuration a``: the configuration that each member uses."""
+    """`configuration`, `configuration a`: the configuration that each member uses."""
     return [
         f"{member} {script.describe(member)[1]}" for member in arguments or script.cluster.running
     ]
 
 
 def entries(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``entries a``: the entries in its log."""
+    """`entries a`: the entries in its log."""
     (member,) = arguments
     log = script.cluster.raft(member).log
     return [wire.entry(each) for each in log.slice(log.first_index, log.last_index + 1)]
 
 
 def links(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``links``: the undelivered messages."""
+    """`links`: the undelivered messages."""
     _require_no_arguments(arguments)
     return [
         _describe_message(member, other, message)
@@ -465,7 +465,7 @@ def links(script: ScriptContext, arguments: Arguments) -> Lines:
 
 
 def applied(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``applied``, ``applied a``: the commands that each member has applied since it started."""
+    """`applied`, `applied a`: the commands that each member has applied since it started."""
     cluster = script.cluster
     return [
         f"{member} {' '.join(map(wire.command, cluster.applied(member))) or 'nothing'}"
@@ -474,7 +474,7 @@ def applied(script: ScriptContext, arguments: Arguments) -> Lines:
 
 
 def progress(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``progress a``: what a leader knows about its peers."""
+    """`progress a`: what a leader knows about its peers."""
     (member,) = arguments
     leadership = script.cluster.raft(member).leadership
     peers = {} if leadership is None else leadership.progress
@@ -482,7 +482,7 @@ def progress(script: ScriptContext, arguments: Arguments) -> Lines:
 
 
 def timers(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``timers a b``: when each of these members will next send a heartbeat or campaign."""
+    """`timers a b`: when each of these members will next send a heartbeat or campaign."""
     return [f"{member} {_timer(script, member)}" for member in arguments]
 
 
@@ -550,7 +550,7 @@ class ScriptFailed(AssertionError):
 def run(text: str) -> str:
     """Run the commands of a script, and return the script with their results.
 
-    Results that ``text`` already has are ignored.
+    Results that `text` already has are ignored.
 
     :raises ScriptFailed: a command is invalid; the message names its line
     """
@@ -571,7 +571,7 @@ def run(text: str) -> str:
 
 
 def _run_command(context: ScriptContext, line: str) -> Iterator[str]:
-    """Run one command. A ``RaftError`` is printed like any other result."""
+    """Run one command. A `RaftError` is printed like any other result."""
     name, *arguments = line.split()
     command = COMMANDS.get(name)
     if command is None:

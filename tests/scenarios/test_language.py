@@ -1,4 +1,4 @@
-"""``run`` writes the results of a script, and ``check`` compares them with a file."""
+"""`run` writes the results of a script, and `check` compares them with a file."""
 
 from pathlib import Path
 

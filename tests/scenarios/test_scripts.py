@@ -1,6 +1,6 @@
-"""The scripts in ``scripts`` have the results that they list.
+"""The scripts in `scripts` have the results that they list.
 
-If a change of the results is correct, run ``pytest tests/scenarios/test_scripts.py --rewrite``, and
+If a change of the results is correct, run `pytest tests/scenarios/test_scripts.py --rewrite`, and
 read the difference before you commit it.
 """
 

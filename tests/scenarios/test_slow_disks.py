@@ -21,7 +21,7 @@ SEEDS = range(5)
 
 
 class Disks:
-    """A cluster with a leader, whose disks are fast until ``slow_down``."""
+    """A cluster with a leader, whose disks are fast until `slow_down`."""
 
     def __init__(self, seed: int = 0, size: int = 3) -> None:
         profile = Profile(
@@ -58,7 +58,7 @@ class Disks:
         return delay
 
     def run(self, seconds: float, *, writer: NodeId | None = None) -> None:
-        """Let time pass, with ten writes a second at ``writer``."""
+        """Let time pass, with ten writes a second at `writer`."""
         for _ in range(round(seconds * 10)):
             if writer is not None:
                 self.world.writers.call(writer)

@@ -33,7 +33,7 @@ def window(
 
 
 async def write(browsers: list[FakeBrowser], *, count: int, size: int, keys: int) -> int:
-    """Run a member in each browser, and write values of this size to ``keys`` keys in turn.
+    """Run a member in each browser, and write values of this size to `keys` keys in turn.
 
     Returns how many bytes the members have acknowledged.
     """

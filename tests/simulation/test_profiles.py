@@ -34,6 +34,6 @@ def test_no_invariant_breaks_if_sessions_exceed_the_limit_on_outcomes(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr("wraft.core._state_machine.sessions.MAX_OUTCOMES", 2)
-    # Only that limit expires sessions here. A lossy queue needs its session: see ``QueueStorage``.
+    # Only that limit expires sessions here. A lossy queue needs its session: see `QueueStorage`.
     profile = replace(PROFILES["queues"], few_sessions=0, lossy_queues=False)
     assert sum(simulate(seed, profile=profile).counts["queued command expired"] for seed in SEEDS)

@@ -1,4 +1,4 @@
-"""The same random histories in every run. ``make nightly`` and ``make sim`` try new ones."""
+"""The same random histories in every run. `make nightly` and `make sim` try new ones."""
 
 from collections.abc import Mapping
 from typing import NamedTuple

@@ -12,8 +12,8 @@ from tools.harness.repository import ROOT
 from wraft.core._keeper import KeeperReply, KeeperRequest
 from wraft.core._wire.messages import Header, Removal
 from wraft.introducer import _frames as introducer
-from wraft.transport.common.unstable.signalling import ServerFrame
-from wraft.transport.keeper import _frames as keeper
+from wraft.transport.common.signalling import ServerFrame
+from wraft.transport.keeper import frames as keeper
 from wraft.transport.tcp import _control_frames as tcp
 from wraft.transport.webrtc._signalling import signals
 
@@ -43,18 +43,18 @@ BOUNDED_BY_THE_FRAME = {
 }
 
 FRAME_MODULES: dict[str, set[str]] = {
-    "wraft.transport.keeper._frames": set(),
-    "wraft.transport.common.unstable.signalling": set(),
+    "wraft.transport.keeper.frames": set(),
+    "wraft.transport.common.signalling": set(),
     "wraft.transport.webrtc._signalling.frames": set(),
     "wraft.transport.webrtc._signalling.signals": set(),
-    "wraft.transport.tcp._control_frames": {"Identity", "PeerInfo"},  # decoded after a MAC
+    "wraft.transport.tcp._control_frames": {"PeerIdentity", "PeerInfo"},  # decoded after a MAC
     "wraft.introducer._frames": {"Closing"},  # never decoded
 }
 """The modules that define those frames, and their other structs."""
 
 OTHER_DECODERS = {
-    "wraft.transport.common._decoding": "defines the decoder",
-    "wraft.transport.common.unstable.framing": "inside TLS, DTLS or AES-GCM with a member",
+    "wraft.transport.common.decoding": "defines the decoder",
+    "wraft.transport.common.framing": "inside TLS, DTLS or AES-GCM with a member",
     "wraft.transport.webrtc._mqtt.room": "inside AES-GCM",
     "wraft.transport.tcp._addresses": "a local file",
     "wraft.keeper._stored_copy": "the keeper's database",

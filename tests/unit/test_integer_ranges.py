@@ -12,8 +12,8 @@ from wraft.core._wire.messages import AnyMessage, Header
 from wraft.introducer._frames import ClientFrame
 from wraft.node._member.requests import AnyRequest
 from wraft.node._service.messages import FromClient, FromMember
-from wraft.transport.common.unstable import framing
-from wraft.transport.common.unstable.signalling import ServerFrame
+from wraft.transport.common import framing
+from wraft.transport.common.signalling import ServerFrame
 from wraft.transport.tcp import _control_frames as control_frames
 from wraft.transport.webrtc._mqtt import room
 from wraft.transport.webrtc._signalling import signals
@@ -22,7 +22,7 @@ from wraft.web._shell.model.presence import Announcement
 FOREIGN: dict[str, tuple[Any, ...]] = {
     "members": (AnyMessage, Header, SessionCommands, Snapshot, Announcement),
     "clients": (FromClient, FromMember, AnyRequest),
-    "links": (*framing._KINDS, control_frames.Identity, control_frames.PeerInfo),
+    "links": (*framing._KINDS, control_frames.PeerIdentity, control_frames.PeerInfo),
     "introducers": (ClientFrame, ServerFrame, room.Message),
     "signals": (signals.Body,),
 }

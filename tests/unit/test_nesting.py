@@ -18,10 +18,9 @@ from wraft.core._values.schema import SchemaMismatch
 from wraft.core._wire import decoding as msgpack_decoding
 from wraft.core._wire.codec import EMPTY_HEADER, decode_any_message
 from wraft.core.errors import UnsupportedVersion
-from wraft.transport.common import _decoding as json_decoding
-from wraft.transport.common.unstable import framing
+from wraft.transport.common import decoding as json_decoding
+from wraft.transport.common import framing, signalling
 from wraft.transport.webrtc._mqtt import room
-from wraft.transport.webrtc._signalling import frames
 from wraft.web._shell.model.identity import Profile
 from wraft.web._shell.model.presence import MARK, People
 
@@ -52,7 +51,7 @@ class Leases(Struct):
 
 
 DECODERS: dict[str, Callable[[int], object]] = {
-    "frame of an introducer": lambda levels: frames.decode(
+    "frame of an introducer": lambda levels: signalling.decode(
         json_with(levels, f'"type":"joined","member":"{MEMBER}"')
     ),
     "frame of a link": lambda levels: framing.decode(

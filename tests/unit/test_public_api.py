@@ -17,7 +17,12 @@ MODULES = {
     for source in ROOT.glob("packages/*/src")
     for path in source.rglob("*.py")
 }
-PRIVATE = r"wraft[\w.]*\.(?:_[a-z]|unstable)[\w.]*"
+SUPPORT = "|".join(
+    re.escape(name)
+    for name in MODULES
+    if name.startswith(("wraft.cli.", "wraft.transport.common."))
+)
+PRIVATE = rf"(?:wraft[\w.]*\.(?:_[a-z]|unstable)|(?:{SUPPORT})\b)[\w.]*"
 # They check, show and preload what is inside. A keeper and its transport speak Raft's own protocol.
 INSIDERS = (
     r"packages/(raft-testing|keeper|transport-keeper)/src|apps/visualization/src|.*/preloaded\.py"

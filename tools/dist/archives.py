@@ -17,7 +17,7 @@ from tools.dist.staging import repository, stage
 from tools.harness.repository import ROOT
 
 OUT: Final = ROOT / "build/dist"
-CONSTRAINTS: Final = "wraft-packages.txt"
+CONSTRAINTS: Final = "requirements/wraft-packages.txt"
 _STAMP: Final = ROOT / "build/dist.sha256"
 PACKAGES: Final = sorted(path.parent for path in ROOT.glob("packages/*/pyproject.toml"))
 
@@ -45,13 +45,14 @@ def build(say: Callable[[str], None] = print) -> Path:
             )
             if done.returncode != 0:
                 sys.exit(f"{folder.name} cannot be built:\n{done.stdout}{done.stderr}")
+        (OUT / CONSTRAINTS).parent.mkdir()
         (OUT / CONSTRAINTS).write_text(_constraints())
         _STAMP.write_text(digest)
     return OUT
 
 
 def _constraints() -> str:
-    """Return the root's file that tells pip where each package is, with wheels for the folders.
+    """Return the file that tells pip where each package is, with wheels for the folders.
 
     Apps have no wheels. Their lines stay, so that pip fails and does not ask an index for them.
     """

@@ -21,6 +21,7 @@ _NOT_OURS: Final = re.compile(
     r"|.*\.(json|toml)"
 )
 """Other projects, variables and files."""
+_PAGE: Final = re.compile(r"`?\b(docs/[\w/]+)\.md`?")
 
 _log = getLogger(__name__)
 
@@ -87,13 +88,23 @@ def describe_constant(
 ) -> None:
     """An imported constant loses its docstring, and autodoc would show that of its type."""
     if what == "data" and isinstance(value, UnionType):
-        lines[:] = ["One of " + ", ".join(f"`{argument.__name__}`" for argument in get_args(value)) + "."]
+        lines[:] = [
+            "One of " + ", ".join(f"`{argument.__name__}`" for argument in get_args(value)) + "."
+        ]
     elif what == "data" and lines and str(type(value).__doc__).startswith(lines[0]):
         _log.warning("%s shows the docstring of its type: describe it with `.. data::`", name)
+
+
+def link_pages(
+    _app: Sphinx, _what: str, _name: str, _value: object, _options: object, lines: list[str]
+) -> None:
+    """Docstrings name a page by its path, which the reference shows as a link with its title."""
+    lines[:] = [_PAGE.sub(r":doc:`/\1`", line) for line in lines]
 
 
 def setup(app: Sphinx) -> dict[str, bool]:
     """Register the extension."""
     app.connect("doctree-resolved", link_names)
     app.connect("autodoc-process-docstring", describe_constant)
+    app.connect("autodoc-process-docstring", link_pages)
     return {"parallel_read_safe": True, "parallel_write_safe": True}

@@ -1,4 +1,4 @@
-"""Runs pytest while processes freeze and their sockets are delayed: ``SEED [ARGUMENT...]``.
+"""Runs pytest while processes freeze and their sockets are delayed: `SEED [ARGUMENT...]`.
 
 The seed determines the freezes, the delays and the examples of Hypothesis. Scheduling is still up
 to the system, so a seed makes a failure likely to recur, but not certain.

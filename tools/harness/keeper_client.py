@@ -18,7 +18,7 @@ from wraft.core._wire.messages import (
     Header,
     Message,
 )
-from wraft.transport.keeper import _frames as frames
+from wraft.transport.keeper import frames
 
 T = TypeVar("T")
 

@@ -33,9 +33,9 @@ class Mouse:
         self.clicked: set[str] = set()
 
     def look(self) -> None:
-        frames = (window.content_frame for window in self.page.locator("iframe").all())
-        for frame in (self.page, *frames):
-            controls = frame.locator(CONTROLS).filter(visible=True)
+        frames = (frame.content_frame for frame in self.page.locator("iframe").all())
+        for found in (self.page.locator(CONTROLS), *(frame.locator(CONTROLS) for frame in frames)):
+            controls = found.filter(visible=True)
             self.seen.update(controls.evaluate_all(f"controls => controls.map({NAME})"))
 
     def click(self, control: Locator, *, in_new_tab: bool = False) -> None:

@@ -74,7 +74,9 @@ def test_two_people_race_for_a_seat_reload_offline_and_get_an_update(
             keeper.start()
             for window in ann, bob:
                 expect(seat(window, "A")).not_to_contain_text("Waiting…")
-            (loser,) = (window for window in (ann, bob) if "Yours" not in seat(window, "A").inner_text())
+            (loser,) = (
+                window for window in (ann, bob) if "Yours" not in seat(window, "A").inner_text()
+            )
             expect(loser.by_id("message")).to_contain_text("Seat A is taken.")
             expect(seat(guest, "A")).not_to_contain_text("Free")
             expect(seat(guest, "B").get_by_role("button")).to_be_disabled()

@@ -22,12 +22,12 @@ window.python = await startPython("/nothing.py");
 </script>"""
 RANDOM_VALUES = """
 import json, os, random, secrets, uuid
-from wraft.transport.common import new_member_id
+from wraft.transport.common import new_node_id
 from wraft.transport.common import Durability, new_key
 
 json.dumps([
     random.random(), random.getrandbits(64), random.Random().random(), os.urandom(8).hex(),
-    secrets.token_hex(8), str(uuid.uuid4()), new_key(Durability.DISK), new_member_id(),
+    secrets.token_hex(8), str(uuid.uuid4()), new_key(Durability.DISK), new_node_id(),
 ])
 """
 NOT_PRELOADED = r"""

@@ -129,7 +129,9 @@ def test_a_resting_mouse_neither_ticks_nor_edits_the_row_that_moves_under_it(
         pytest.param(8, range(2), range(2, 6), id="at the top of the page"),
         pytest.param(40, [*range(20), *range(28, 40)], range(24, 28), id="above and below"),
         pytest.param(40, range(0, 40, 2), range(21, 29, 2), id="in between"),
-        pytest.param(200, [number for number in range(150) if number % 16], range(154, 158), id="skipped"),
+        pytest.param(
+            200, [number for number in range(150) if number % 16], range(154, 158), id="skipped"
+        ),
     ],
 )
 @pytest.mark.usefixtures("ids")

@@ -9,7 +9,7 @@ from typing import Any
 
 from aiortc import RTCConfiguration, RTCPeerConnection, RTCSessionDescription
 
-from wraft.transport.common.unstable.framing import PROTOCOL, Hello, Ready, decode, encode
+from wraft.transport.common.framing import PROTOCOL, Hello, Ready, decode, encode
 
 USELESS_SDP = "v=0"
 

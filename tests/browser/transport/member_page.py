@@ -15,7 +15,7 @@ from wraft.transport.webrtc import (
 )
 from wraft.transport.webrtc._browser import event_handlers
 from wraft.transport.webrtc._mesh.negotiation import SendBody
-from wraft.transport.webrtc._mesh.peers import Peering
+from wraft.transport.webrtc._mesh.peers import WebRTCSession
 from wraft.transport.webrtc._signalling.signals import Body
 from wraft.transport.webrtc.browser import BrowserTransport
 
@@ -98,7 +98,7 @@ class Member:
         """Whether the representation of an event contains this text."""
         return any(text in event for event in self.events)
 
-    def peering(self, peer: str) -> Peering:
+    def session(self, peer: str) -> WebRTCSession:
         mesh = self.transport._mesh
         assert mesh is not None
         return mesh._table.current[peer]

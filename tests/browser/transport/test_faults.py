@@ -68,7 +68,7 @@ def test_an_invalid_frame_ends_the_link_which_is_made_again(
 ) -> None:
     connect(windows[:2], introducer, key)
     one, two = windows[:2]
-    one.run(f"member.peering({two.node_id!r}).connection.{send}")
+    one.run(f"member.session({two.node_id!r}).connection.{send}")
     two.wait("len(member.lost) == 1")
     assert two.get("member.lost") == [[one.node_id, "protocol_error"]]
     two.wait_for_peers(one)
@@ -83,12 +83,12 @@ def test_an_invalid_candidate_is_ignored_and_an_invalid_sdp_is_a_failed_attempt(
     one, two = windows[:2]
     one.run(
         "from wraft.transport.webrtc._signalling.signals import Candidate, Offer\n"
-        f"peering = member.peering({two.node_id!r})\n"
-        f"member.signal({two.node_id!r}, Candidate(peering.offer, '?'))"
+        f"session = member.session({two.node_id!r})\n"
+        f"member.signal({two.node_id!r}, Candidate(session.offer, '?'))"
     )
     check_messages(one, two)
     one.run(
-        "peering.connection.close()\n"  # or the receiver would keep its connection
+        "session.connection.close()\n"  # or the receiver would keep its connection
         f"member.signal({two.node_id!r}, Offer('made-1', 'v=0'))"
     )
     two.wait("member.has_event('the browser reports an error')")
@@ -109,7 +109,7 @@ def test_a_frozen_page_loses_no_peer_when_it_continues(
     suspended.wait_for_peers(other)
     other.wait_for_peers(suspended)
     assert suspended.page is not None
-    liveness = f"member.peering({suspended.node_id!r}).protocol._liveness"
+    liveness = f"member.session({suspended.node_id!r}).protocol._liveness"
     with frozen(suspended.page):
         other.wait(f"{liveness}._silent_rounds > 60")
     other.wait(f"{liveness}._silent_rounds == 0")

@@ -13,7 +13,7 @@ from websockets.sync.server import ServerConnection, serve
 
 from tests.browser.transport.conftest import Window
 from tests.unit.transport.keeper.keepers import Room
-from wraft.transport.keeper import _frames as frames
+from wraft.transport.keeper import frames
 
 pytestmark = pytest.mark.both
 

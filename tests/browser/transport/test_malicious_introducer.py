@@ -8,7 +8,7 @@ from tests.browser.malicious_introducer import Body, MaliciousIntroducer
 from tests.browser.transport.conftest import Window
 from tests.browser.transport.impostor import USELESS_SDP, Impostor
 from tools.harness.introducer import IntroducerProcess
-from wraft.transport.common.unstable.framing import WHOLE_BYTE
+from wraft.transport.common.framing import WHOLE_BYTE
 
 
 @pytest.fixture

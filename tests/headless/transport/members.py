@@ -10,7 +10,7 @@ from tests.waiting import eventually
 from wraft.transport.common import ConnectionSettings, PeerLost
 from wraft.transport.webrtc import TransportEvent
 from wraft.transport.webrtc._mesh.negotiation import SendBody
-from wraft.transport.webrtc._mesh.peers import Peering
+from wraft.transport.webrtc._mesh.peers import WebRTCSession
 from wraft.transport.webrtc._native.connection import NativeConnection
 from wraft.transport.webrtc._signalling.signals import Body
 from wraft.transport.webrtc.native import NativeTransport
@@ -53,13 +53,13 @@ class Member:
     def lost(self) -> list[tuple[str, str]]:
         return [(event.peer, event.reason) for event in self.events if isinstance(event, PeerLost)]
 
-    def peering(self, peer: "Member") -> Peering:
+    def session(self, peer: "Member") -> WebRTCSession:
         mesh = self.transport._mesh
         assert mesh is not None
         return mesh._table.current[peer.node_id]
 
     def connection(self, peer: "Member") -> NativeConnection:
-        connection = self.peering(peer).connection
+        connection = self.session(peer).connection
         assert isinstance(connection, NativeConnection)
         return connection
 

@@ -64,7 +64,7 @@ async def test_a_restarted_member_replaces_its_old_link(
 @pytest.mark.parametrize("fault", ["sockets aborted", "ICE consent expired"])
 async def test_a_broken_connection_is_made_again(make_member: MakeMember, fault: str) -> None:
     one, two = await connect(make_member, 2, FAST_DETECTION)
-    offer = one.peering(two).offer
+    offer = one.session(two).offer
     ice = one.connection(two)._association.transport.transport._connection
     if fault == "sockets aborted":
         for protocol in ice._protocols:
@@ -74,7 +74,7 @@ async def test_a_broken_connection_is_made_again(make_member: MakeMember, fault:
     await eventually(lambda: one.lost and two.lost, "both lose the link")
     await connected(one, two)
     await check_messages(one, two)
-    assert one.peering(two).offer != offer
+    assert one.session(two).offer != offer
 
 
 async def test_links_continue_without_the_introducer_and_members_rejoin_when_it_returns(

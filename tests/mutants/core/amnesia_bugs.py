@@ -1,8 +1,8 @@
 """Bugs of members that lost records in a crash.
 
-See ``known_bugs`` and ``docs/explanation/durability.md``.
+See `known_bugs` and `docs/explanation/durability.md`.
 
-An empty ``caught_by`` means that only a rare history shows the bug, or that it only delays clients.
+An empty `caught_by` means that only a rare history shows the bug, or that it only delays clients.
 The scenario scripts show all.
 """
 

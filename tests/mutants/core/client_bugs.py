@@ -1,4 +1,4 @@
-"""Bugs of proposals, retries and reads; see ``known_bugs``."""
+"""Bugs of proposals, retries and reads; see `known_bugs`."""
 
 from tests.mutants.core.known_bugs import Bug
 

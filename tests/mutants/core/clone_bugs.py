@@ -1,6 +1,6 @@
-"""Bugs of the number of starts, and of members that run from a clone; see ``known_bugs``.
+"""Bugs of the number of starts, and of members that run from a clone; see `known_bugs`.
 
-The simulator's profile ``clones`` finds those that a history shows. Unit tests show the rare ones,
+The simulator's profile `clones` finds those that a history shows. Unit tests show the rare ones,
 and what the journal stores about starts.
 """
 

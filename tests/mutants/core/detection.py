@@ -1,4 +1,4 @@
-"""All known bugs of ``wraft.core``, and the ways to detect one."""
+"""All known bugs of `wraft.core`, and the ways to detect one."""
 
 import inspect
 import re
@@ -70,7 +70,7 @@ def failing_tests(bug: Bug) -> Iterator[str]:
 
 
 def unit_test(name: str) -> Callable[[], None]:
-    """Return a unit test of ``wraft.core`` as a function without arguments.
+    """Return a unit test of `wraft.core` as a function without arguments.
 
     :raises KeyError: there is no such test
     """

@@ -1,4 +1,4 @@
-"""Bugs of votes, elections and terms; see ``known_bugs``."""
+"""Bugs of votes, elections and terms; see `known_bugs`."""
 
 from tests.mutants.core.known_bugs import COMMITTED, VOTES, Bug
 

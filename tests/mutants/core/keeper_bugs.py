@@ -1,4 +1,4 @@
-"""Bugs of keepers, and of the members of a kept cluster; see ``known_bugs``."""
+"""Bugs of keepers, and of the members of a kept cluster; see `known_bugs`."""
 
 from tests.mutants.core.known_bugs import COMMITTED, VOTES, Bug
 

@@ -1,4 +1,4 @@
-"""Known bugs, and how to insert one into ``wraft.core`` for a while.
+"""Known bugs, and how to insert one into `wraft.core` for a while.
 
 A bug replaces one piece of a function's source. If that piece no longer exists, a test fails.
 """
@@ -19,7 +19,7 @@ import wraft.core
 
 
 class Bug(NamedTuple):
-    """Replaces ``right`` by ``wrong`` in the only function of this name that contains it."""
+    """Replaces `right` by `wrong` in the only function of this name that contains it."""
 
     name: str
     function: str
@@ -30,7 +30,7 @@ class Bug(NamedTuple):
     profile: str | None = None
     """The profile that finds it soonest; None: the default of each seed."""
     shown_by: str = ""
-    """A test in ``tests/unit/core`` that must fail."""
+    """A test in `tests/unit/core` that must fail."""
     first_seed: int = 0
     """Where the search starts. For a rare bug, a seed that has found it before saves time."""
 
@@ -46,7 +46,7 @@ class Place(NamedTuple):
 
 @cache
 def functions() -> dict[str, list[Place]]:
-    """Return all functions and methods of ``wraft.core`` by name, except those of ``testing``."""
+    """Return all functions and methods of `wraft.core` by name, except those of `testing`."""
     places: dict[str, list[Place]] = {}
     for info in pkgutil.walk_packages(wraft.core.__path__, "wraft.core."):
         if info.name.startswith("wraft.testing"):
@@ -68,7 +68,7 @@ def functions() -> dict[str, list[Place]]:
 def place_of(bug: Bug) -> Place:
     """Return the function that a bug changes.
 
-    :raises LookupError: ``right`` occurs nowhere, or more than once
+    :raises LookupError: `right` occurs nowhere, or more than once
     """
     places = [each for each in functions().get(bug.function, ()) if bug.right in each.source]
     if len(places) != 1 or places[0].source.count(bug.right) != 1:
@@ -78,9 +78,9 @@ def place_of(bug: Bug) -> Place:
 
 @contextmanager
 def inserted(bug: Bug) -> Iterator[None]:
-    """Insert a bug into ``wraft.core`` for this context.
+    """Insert a bug into `wraft.core` for this context.
 
-    :raises LookupError: see ``place_of``
+    :raises LookupError: see `place_of`
     """
     module, owner, source = place_of(bug)
     code = compile(

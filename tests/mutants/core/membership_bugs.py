@@ -1,4 +1,4 @@
-"""Bugs of configuration changes and leadership transfers; see ``known_bugs``."""
+"""Bugs of configuration changes and leadership transfers; see `known_bugs`."""
 
 from tests.mutants.core.known_bugs import COMMITTED, VOTES, Bug
 

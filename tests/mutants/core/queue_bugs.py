@@ -1,4 +1,4 @@
-"""Bugs of the durable queue; see ``known_bugs``."""
+"""Bugs of the durable queue; see `known_bugs`."""
 
 from tests.mutants.core.known_bugs import Bug
 

@@ -1,4 +1,4 @@
-"""Bugs of the recovery from one survivor, and of generations; see ``known_bugs``."""
+"""Bugs of the recovery from one survivor, and of generations; see `known_bugs`."""
 
 from tests.mutants.core.known_bugs import Bug
 

@@ -1,4 +1,4 @@
-"""Bugs of replication, commits and applying entries; see ``known_bugs``."""
+"""Bugs of replication, commits and applying entries; see `known_bugs`."""
 
 from tests.mutants.core.known_bugs import COMMITTED, Bug
 

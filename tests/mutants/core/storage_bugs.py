@@ -1,4 +1,4 @@
-"""Bugs of journals, snapshots, and the order of writes and messages; see ``known_bugs``."""
+"""Bugs of journals, snapshots, and the order of writes and messages; see `known_bugs`."""
 
 from tests.mutants.core.known_bugs import COMMITTED, VOTES, Bug
 

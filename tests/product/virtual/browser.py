@@ -60,7 +60,9 @@ class _Region:
                 self.file_input = element
             if "id" in node:
                 known[node["id"]] = element
-                element.reference = {event: partial(on_event, node["id"]) for event in node["events"]}
+                element.reference = {
+                    event: partial(on_event, node["id"]) for event in node["events"]
+                }
             return element
 
         def show(text: str) -> None:
@@ -282,7 +284,9 @@ class VirtualDevice(Machine):
         page = self.pages[-1]
         if page.location.is_reloading:  # The address may already be that of the next page.
             return Element("html")
-        children = [child for name in (page.screen, *_FOOT) for child in page.regions[name].children]
+        children = [
+            child for name in (page.screen, *_FOOT) for child in page.regions[name].children
+        ]
         if children != self._shown.children:
             self._shown = Element("html", {}, children)
         return self._shown

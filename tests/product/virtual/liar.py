@@ -10,7 +10,7 @@ from tests.product.virtual.processes import RANDOM
 from wraft.core._types import COMMAND, Entry, Index
 from wraft.core._wire.codec import decode_any_message, decode_header, encode_header, encode_message
 from wraft.core._wire.messages import AppendEntries, FetchReply, Header, InstallSnapshot
-from wraft.transport.keeper import _frames as frames
+from wraft.transport.keeper import frames
 
 
 @dataclass(eq=False)

@@ -19,7 +19,7 @@ from wraft.introducer._room_rules import Introducer
 from wraft.keeper import KeeperServer, Limits
 from wraft.transport.keeper import KeeperTransport
 from wraft.transport.keeper.native import NativePlatform
-from wraft.transport.webrtc._mesh.peers import Peering
+from wraft.transport.webrtc._mesh.peers import WebRTCSession
 from wraft.transport.webrtc._signalling.frames import SocketOwner
 from wraft.transport.webrtc._transport import MeshTransport
 
@@ -211,9 +211,9 @@ class _DataChannel:
 
     _all: ClassVar[list[_DataChannel]] = []
 
-    def __init__(self, peering: Peering) -> None:
-        self._peering = peering
-        self._end = Endpoint(self._receive, partial(peering.on_ended, "the channel was closed"))
+    def __init__(self, session: WebRTCSession) -> None:
+        self._session = session
+        self._end = Endpoint(self._receive, partial(session.on_ended, "the channel was closed"))
         self._number = len(self._all)
         self._all.append(self)
 
@@ -233,11 +233,11 @@ class _DataChannel:
 
     def _receive(self, data: Any) -> None:
         if isinstance(data, str):
-            self._peering.on_local_description(data)
+            self._session.on_local_description(data)
         elif data is True:
-            self._peering.on_opened()
+            self._session.on_opened()
         else:
-            self._peering.receive(data)
+            self._session.receive(data)
 
     def transmit(self, frame: bytes) -> bool:
         self._end.send(frame)
@@ -255,8 +255,8 @@ class _DataChannel:
 class VirtualTransport(MeshTransport):
     """Replaces `BrowserTransport`."""
 
-    def _connect(self, peering: Peering, ice_servers: Sequence[object]) -> Any:
-        return _DataChannel(peering)
+    def _connect(self, session: WebRTCSession, ice_servers: Sequence[object]) -> Any:
+        return _DataChannel(session)
 
     def _open_websocket(self, address: str, owner: SocketOwner) -> Any:
         end = Endpoint(

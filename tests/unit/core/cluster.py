@@ -1,4 +1,4 @@
-"""Nodes on the event loop, connected by a ``MemoryNetwork``."""
+"""Nodes on the event loop, connected by a `MemoryNetwork`."""
 
 from collections.abc import AsyncIterator, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
@@ -23,7 +23,7 @@ def node_with(
     storage: MemoryStorage | None = None,
     **options: Any,
 ) -> Node[Any]:
-    """Make a node in memory, with any other arguments of ``Node``. It is not started."""
+    """Make a node in memory, with any other arguments of `Node`. It is not started."""
     options = {"transport": (network or MemoryNetwork()).transport(), "config": QUICK, **options}
     return Node(state, node_id=node_id, storage=storage or MemoryStorage(), **options)
 
@@ -49,9 +49,9 @@ async def three(
             )
             for name, storage in zip((A, B, C), stored, strict=True)
         ]
-        await eventually(lambda: all(len(one.status().voters) == 3 for one in members))
-        await eventually(lambda: not any(one.status().configuration.outgoing for one in members))
-        await eventually(lambda: all(one.status().leader is not None for one in members))
+        await eventually(lambda: all(len(node.status().voters) == 3 for node in members))
+        await eventually(lambda: not any(node.status().configuration.outgoing for node in members))
+        await eventually(lambda: all(node.status().leader is not None for node in members))
         yield members
 
 
@@ -63,10 +63,10 @@ def items(node: Member) -> dict[str, str]:
 
 def leader_of(members: Sequence[Member]) -> Member:
     """Return the leader of the newest term."""
-    leaders = [one for one in members if one.status().role is Role.LEADER]
-    return max(leaders, key=lambda one: one.status().term)
+    leaders = [node for node in members if node.status().role is Role.LEADER]
+    return max(leaders, key=lambda node: node.status().term)
 
 
 def follower_of(members: Sequence[Member]) -> Member:
     """Return a follower."""
-    return next(one for one in members if one.status().role is Role.FOLLOWER)
+    return next(node for node in members if node.status().role is Role.FOLLOWER)

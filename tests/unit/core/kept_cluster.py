@@ -1,4 +1,4 @@
-"""Members that come and go, and their keepers, connected by a ``MemoryNetwork``."""
+"""Members that come and go, and their keepers, connected by a `MemoryNetwork`."""
 
 import asyncio
 from collections.abc import AsyncIterator

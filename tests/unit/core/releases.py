@@ -106,7 +106,9 @@ class Code(Struct, frozen=True):
 def data_of(state: Any) -> tuple[list[tuple[int, str, int]], int]:
     """Return what people have entered, in a form that no edit changes."""
     expenses = getattr(state, state.__struct_fields__[0])
-    return [(number, expense.text, expense.year) for number, expense in expenses.items()], state.last
+    return [
+        (number, expense.text, expense.year) for number, expense in expenses.items()
+    ], state.last
 
 
 class Builds:

@@ -50,7 +50,7 @@ class Site(People):
         super().__init__(QUICK)
         self.kept: list[CorruptState] = []
         self.log: Sequence[Entry] = ()
-        """Set by ``write``. From then on members take a snapshot when they stop."""
+        """Set by `write`. From then on members take a snapshot when they stop."""
 
     @asynccontextmanager
     async def run(self, state: Any, name: str = "ann") -> AsyncIterator[Node[Any]]:

@@ -33,7 +33,7 @@ Done = Callable[[Exception | None], None]
 
 
 class Rig:
-    """The driver of one member. Writes are durable immediately unless it is ``slow``.
+    """The driver of one member. Writes are durable immediately unless it is `slow`.
 
     Its journal has the configuration, as entry 1 of term 1. Without voters it is a new member.
     """

@@ -28,7 +28,7 @@ from wraft.core._wire.messages import (
     TransferRequest,
     VoteReply,
 )
-from wraft.core._wire.records import Identity, Incarnation, Record, Step
+from wraft.core._wire.records import IdentityRecord, Incarnation, Record, Step
 
 numbers = st.integers(0, 2**62 - 1)
 names = st.text(max_size=20)
@@ -81,7 +81,7 @@ messages: st.SearchStrategy[Message] = st.one_of(
 )
 
 records: st.SearchStrategy[Record] = st.one_of(
-    st.builds(Identity, numbers, names, st.booleans()),
+    st.builds(IdentityRecord, numbers, names, st.booleans()),
     st.builds(
         Step,
         numbers,

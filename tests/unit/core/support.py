@@ -27,7 +27,7 @@ ABC = Configuration.of("abc")
 
 @contextmanager
 def lowered(**limits: int) -> Iterator[None]:
-    """Replace constants of ``wraft.core._config``, so that a test can reach them cheaply."""
+    """Replace constants of `wraft.core._config`, so that a test can reach them cheaply."""
     with pytest.MonkeyPatch.context() as patch:
         for name, value in limits.items():
             users = [
@@ -46,7 +46,7 @@ def entry(index: Index, term: Term, data: bytes = b"x") -> Entry:
 
 
 def entries(terms: Iterable[Term], start: Index = 1) -> list[Entry]:
-    """Return one command for each term, from index ``start`` on."""
+    """Return one command for each term, from index `start` on."""
     return [entry(index, term) for index, term in enumerate(terms, start)]
 
 
@@ -79,8 +79,8 @@ def leadership_of(raft: Raft) -> Leadership:
 class Member:
     """One member of a cluster. The test sends its messages and moves its clock.
 
-    The log starts with the configuration, as entry 1 of term 1. Commands with the terms in ``log``
-    follow. Writes are durable immediately unless ``slow`` is set.
+    The log starts with the configuration, as entry 1 of term 1. Commands with the terms in `log`
+    follow. Writes are durable immediately unless `slow` is set.
     """
 
     def __init__(
@@ -108,9 +108,9 @@ class Member:
         self.out = Output(self.raft.election_deadline if campaigns else inf)
 
     def step(self, *inputs: Input, after: float = 0.0) -> Output:
-        """Make a step, ``after`` seconds from the last one, and return its output.
+        """Make a step, `after` seconds from the last one, and return its output.
 
-        Unless the member is slow, a second step follows when the write is durable. ``out`` is the
+        Unless the member is slow, a second step follows when the write is durable. `out` is the
         output of the last step.
         """
         self.now += after
@@ -135,7 +135,7 @@ class Member:
     # --- roles ---------------------------------------------------------------------------------
 
     def follow(self, leader: NodeId = "b", *, commit: Index = 0, term: Term | None = None) -> None:
-        """Receive a heartbeat of ``leader``, which has the same log."""
+        """Receive a heartbeat of `leader`, which has the same log."""
         log = self.raft.log
         term = self.raft.term if term is None else term
         self.receive(leader, AppendEntries(term, log.last_index, log.last_term, commit, ()))
@@ -175,7 +175,7 @@ class Member:
         return self
 
     def accept(self, peer: NodeId, match_index: Index | None = None) -> Output:
-        """As leader: ``peer`` acknowledges the log up to ``match_index``, by default all of it."""
+        """As leader: `peer` acknowledges the log up to `match_index`, by default all of it."""
         match = self.raft.log.last_index if match_index is None else match_index
         return self.receive(peer, AppendReply(self.raft.term, True, match))
 
@@ -209,10 +209,10 @@ def append(
     new: Sequence[Term] = (),
     commit: Index = 0,
 ) -> AppendEntries:
-    """Return AppendEntries with a command for each term in ``new``."""
+    """Return AppendEntries with a command for each term in `new`."""
     return AppendEntries(term, prev, prev_term, commit, tuple(entries(new, prev + 1)))
 
 
 def request_vote(raft: Raft, *, newer_by: int = 1, pre: bool = False) -> RequestVote:
-    """Return a request for a vote by a candidate that has the same log as ``raft``."""
+    """Return a request for a vote by a candidate that has the same log as `raft`."""
     return RequestVote(raft.term + newer_by, raft.log.last_index, raft.log.last_term, pre)

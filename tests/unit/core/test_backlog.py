@@ -100,7 +100,9 @@ def test_a_member_stays_in_touch_during_a_backlog_of_ten_seconds(
         for number in range(1, entries + 1)
     ]
     if role is Role.LEADER:
-        rig.deliver("c", Forward(tuple(ForwardedProposal(*batch) for batch in enumerate(batches, 1))))
+        rig.deliver(
+            "c", Forward(tuple(ForwardedProposal(*batch) for batch in enumerate(batches, 1)))
+        )
         rig.accept()
     else:
         log = tuple(entry(index, 1, data) for index, data in enumerate(batches, 2))

@@ -1,4 +1,4 @@
-"""Other threads call a node through ``Node.blocking``, and in no other way."""
+"""Other threads call a node through `Node.blocking`, and in no other way."""
 
 import asyncio
 import os

@@ -1,4 +1,4 @@
-"""What a program that uses ``Node`` directly is told: logs, causes, and waiting for a status."""
+"""What a program that uses `Node` directly is told: logs, causes, and waiting for a status."""
 
 import asyncio
 import gc

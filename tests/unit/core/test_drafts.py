@@ -64,7 +64,7 @@ def edit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Edit:
 
     def load(*edits: dict[str, str]) -> Any:
         source = SOURCE
-        for old, new in (pair for one in edits for pair in one.items()):
+        for old, new in (pair for changes in edits for pair in changes.items()):
             assert old in source
             source = source.replace(old, new)
         module = ModuleType(f"counter_{next(numbers)}")
@@ -260,7 +260,9 @@ async def test_no_order_of_starts_changes_the_kind_of_a_cluster(edit: Edit, seed
     try:
         for name in "abc":
             await restart(name, as_draft=draft)
-        await eventually(lambda: all(len(member.status().voters) == 3 for member, _ in running.values()))
+        await eventually(
+            lambda: all(len(member.status().voters) == 3 for member, _ in running.values())
+        )
         for total in range(1, 9):
             name = rng.choice("abc")
             if rng.random() < 0.5:

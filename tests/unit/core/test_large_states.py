@@ -30,11 +30,16 @@ class Stock(Struct):
 
 @pytest.mark.parametrize("step", ["snapshot", "digest", "restore"])
 def test_a_long_step_reports_its_progress(step: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("wraft.core._pace._VALUES_PER_REPORT", 100)
+    monkeypatch.setattr("wraft.core._progress_meter._VALUES_PER_REPORT", 100)
     machine = StateMachine(Stock([Item({"a"}) for _ in range(2000)]))
     arguments = [machine.snapshot()] if step == "restore" else []
     is_collecting: list[bool] = []
-    machine.observers.on_progress = lambda: is_collecting.append(gc.isenabled())
+
+    def on_progress() -> bool:
+        is_collecting.append(gc.isenabled())
+        return False
+
+    machine.observers.on_progress = on_progress
     getattr(machine, step)(*arguments)
     assert is_collecting.count(False) >= 5
     assert gc.isenabled()
@@ -45,7 +50,9 @@ def test_a_busy_leader_announces_that_its_next_heartbeat_may_be_late() -> None:
     rig.now += 2 * rig.config.heartbeat_interval
     rig.machine.observers.report_progress()
     rig.wait(2 * rig.config.heartbeat_interval)
-    first, *_, last = (message.idle for message in rig.to("b") if isinstance(message, AppendEntries))
+    first, *_, last = (
+        message.idle for message in rig.to("b") if isinstance(message, AppendEntries)
+    )
     assert (first, last) == (True, False)
 
 

@@ -121,7 +121,7 @@ async def test_a_restarted_cluster_has_its_state_and_accepts_commands() -> None:
     async with three(storages) as members:
         await members[1].propose(KeyValue.put("k", "after"))
         expected = {str(number): "before" for number in range(9)} | {"k": "after"}
-        await eventually(lambda: all(items(one) == expected for one in members))
+        await eventually(lambda: all(items(node) == expected for node in members))
 
 
 async def test_a_journal_that_cannot_be_used_prevents_the_start() -> None:

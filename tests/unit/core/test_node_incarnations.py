@@ -1,4 +1,4 @@
-"""A node with a transport that detects clones of a member (``FencingTransport``)."""
+"""A node with a transport that detects clones of a member (`FencingTransport`)."""
 
 from collections.abc import Callable
 from random import Random

@@ -1,4 +1,4 @@
-"""``propose_many``: commands are applied once, in their order, with an answer for each."""
+"""`propose_many`: commands are applied once, in their order, with an answer for each."""
 
 import asyncio
 

@@ -67,7 +67,9 @@ async def test_a_follower_can_replace_a_member() -> None:
         await follower.admin.change_members(replace={removed.node_id: D})
         await eventually(lambda: all(node.status().configuration.settled for node in remaining))
         assert all(D in node.status().voters for node in remaining)
-        assert all(node.status().configuration.tombstones == (removed.node_id,) for node in remaining)
+        assert all(
+            node.status().configuration.tombstones == (removed.node_id,) for node in remaining
+        )
         await eventually(lambda: removed.status().stopped_by(Removed))
         with pytest.raises(Removed):
             await removed.propose(KeyValue.put("k", "w"))

@@ -14,7 +14,7 @@ pytestmark = pytest.mark.anyio
 
 
 async def see_other_cluster(here: Member, there: Member) -> None:
-    """``here`` knows that ``there`` is in another cluster, and does not count it as a member."""
+    """`here` knows that `there` is in another cluster, and does not count it as a member."""
     await eventually(lambda: there.node_id in here.status().peers.other_clusters)
     found = here.status().peers.other_clusters[there.node_id]
     assert found.cluster == there.status().cluster != here.status().cluster

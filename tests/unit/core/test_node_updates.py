@@ -223,7 +223,7 @@ async def test_edited_code_never_takes_over_the_data(builds: Builds, way: str) -
 
 
 class Deep(Struct):
-    """Needs more stack than it gets, until ``has_stack`` is set."""
+    """Needs more stack than it gets, until `has_stack` is set."""
 
     has_stack: ClassVar[bool] = False
     total: int = 0
@@ -241,7 +241,9 @@ async def test_a_command_that_exhausts_the_stack_waits_for_a_member_that_can_app
             assert await (await cluster.start(C, Deep())).propose(2) == 3
             for name in (A, B):
                 assert cluster.nodes[name].status().state.error
-                assert await (await cluster.start(name, Deep())).read(lambda state: state.total) == 3
+                assert (
+                    await (await cluster.start(name, Deep())).read(lambda state: state.total) == 3
+                )
 
 
 async def test_an_outdated_member_keeps_storing_and_voting(builds: Builds) -> None:

@@ -1,4 +1,4 @@
-from wraft.introducer._cli import Options, introducer, read_options
+from wraft.introducer.cli import Options, introducer, read_options
 
 
 def parse(arguments: list[str]) -> Options:

@@ -7,7 +7,7 @@ from typing import Any
 from wraft.introducer import Limits
 from wraft.introducer._connection import ClientSocket
 from wraft.introducer._room_rules import Introducer
-from wraft.transport.common.unstable import IceServer
+from wraft.transport.common.settings import IceServer
 
 ROOM, OTHER_ROOM = "a" * 64, "b" * 64
 ANN, BOB, CLEO = "a" * 16, "b" * 16, "c" * 16

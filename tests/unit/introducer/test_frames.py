@@ -8,18 +8,18 @@ from hypothesis import strategies as st
 from tests.unit.introducer.simulated_server import ANN, BOB, join, signal
 from wraft.introducer._frames import (
     MAX_BODY_DEPTH,
-    Code,
     Join,
     Leave,
+    RejectionCode,
     RejectionError,
     Signal,
     decode,
     encode,
 )
-from wraft.transport.common.unstable.signalling import RelayedSignal
+from wraft.transport.common.signalling import RelayedSignal
 
 
-def refused_code(frame: bytes | dict[str, Any]) -> Code:
+def refused_code(frame: bytes | dict[str, Any]) -> RejectionCode:
     with pytest.raises(RejectionError) as caught:
         decode(frame if isinstance(frame, bytes) else json.dumps(frame).encode())
     return caught.value.code
@@ -54,7 +54,7 @@ def test_a_signal_is_relayed_byte_for_byte() -> None:
     ids=lambda data: repr(data[:40]),
 )
 def test_an_invalid_frame_is_a_bad_frame(data: bytes) -> None:
-    assert refused_code(data) is Code.BAD_FRAME
+    assert refused_code(data) is RejectionCode.BAD_FRAME
 
 
 @pytest.mark.parametrize(
@@ -72,7 +72,7 @@ def test_an_invalid_frame_is_a_bad_frame(data: bytes) -> None:
 )
 def test_a_body_that_some_parsers_reject_is_a_bad_frame(body: bytes) -> None:
     frame = b'{"type":"signal","to":"' + BOB.encode() + b'","body":' + body + b"}"
-    assert refused_code(frame) is Code.BAD_FRAME
+    assert refused_code(frame) is RejectionCode.BAD_FRAME
 
 
 def test_a_body_has_a_maximum_depth() -> None:
@@ -80,7 +80,7 @@ def test_a_body_has_a_maximum_depth() -> None:
     for _ in range(MAX_BODY_DEPTH - 1):
         body = {"list": [0, "text"], "deeper": body}
     assert isinstance(decode(json.dumps(signal(BOB, body)).encode()), Signal)
-    assert refused_code(signal(BOB, {"deeper": body})) is Code.BAD_FRAME
+    assert refused_code(signal(BOB, {"deeper": body})) is RejectionCode.BAD_FRAME
 
 
 bodies = st.recursive(
@@ -104,25 +104,25 @@ def test_exactly_the_bodies_of_this_depth_are_decoded(value: Any, more: int) -> 
     body = {"value": value}
     frame = json.dumps(signal(BOB, body)).encode()
     if depth(body) > MAX_BODY_DEPTH:
-        assert refused_code(frame) is Code.BAD_FRAME
+        assert refused_code(frame) is RejectionCode.BAD_FRAME
     else:
         assert isinstance(decode(frame), Signal)
 
 
 @pytest.mark.parametrize("frame", [join(ANN, protocol=2), {"type": "join", "protocol": 0, "x": []}])
 def test_a_join_of_another_version_is_refused_as_such(frame: dict[str, Any]) -> None:
-    assert refused_code(frame) is Code.BAD_PROTOCOL
+    assert refused_code(frame) is RejectionCode.BAD_PROTOCOL
 
 
 @pytest.mark.parametrize("room", ["", "a" * 63, "A" * 64, "a" * 64 + "\n", "é" * 64])
 def test_a_room_has_64_hexadecimal_digits(room: str) -> None:
-    assert refused_code(join(ANN, room)) is Code.BAD_ROOM
+    assert refused_code(join(ANN, room)) is RejectionCode.BAD_ROOM
 
 
 @pytest.mark.parametrize("member", ["", "a" * 17, "A" * 16, "a" * 16 + "\n"])
 def test_a_member_has_16_hexadecimal_digits(member: str) -> None:
-    assert refused_code(join(member)) is Code.BAD_MEMBER
-    assert refused_code(signal(member, {})) is Code.BAD_MEMBER
+    assert refused_code(join(member)) is RejectionCode.BAD_MEMBER
+    assert refused_code(signal(member, {})) is RejectionCode.BAD_MEMBER
 
 
 @given(st.binary(max_size=300))

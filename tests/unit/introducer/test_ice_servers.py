@@ -2,7 +2,7 @@ import pytest
 
 from wraft.introducer import IceServers
 from wraft.introducer._ice_servers import turn_password
-from wraft.transport.common.unstable import IceServer
+from wraft.transport.common.settings import IceServer
 
 URLS = ("turn:turn.example.org:3478?transport=udp", "turns:turn.example.org:5349")
 

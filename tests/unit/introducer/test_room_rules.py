@@ -19,7 +19,7 @@ from tests.unit.introducer.simulated_server import (
     signal,
 )
 from wraft.introducer._frames import GOING_AWAY, LEFT
-from wraft.transport.common.unstable import IceServer
+from wraft.transport.common.settings import IceServer
 
 
 @pytest.fixture

@@ -15,7 +15,7 @@ from wraft.core.memory import MemoryStorage
 from wraft.introducer import Server
 from wraft.keeper import Limits
 from wraft.transport.common import Kind, new_key
-from wraft.transport.keeper._frames import Rejection
+from wraft.transport.keeper.frames import Rejection
 from wraft.transport.keeper.native import NativeKeeperTransport
 
 KEY = new_key(kind=Kind.KEPT)

@@ -50,7 +50,9 @@ def random_request(rng: Random, model: MemoryKeeperStorage) -> KeeperRequest:
 
 def size_of(model: MemoryKeeperStorage) -> int:
     chunks = (
-        2 * len(name) + len(data) for name, chunks in model.chunks.items() for data in chunks.values()
+        2 * len(name) + len(data)
+        for name, chunks in model.chunks.items()
+        for data in chunks.values()
     )
     return sum(
         ROW_BYTES + size for size in [*chunks, *(len(e.data) for e in model.entries.values())]

@@ -13,7 +13,7 @@ from tests.unit.keeper.running import keeper
 from tools.harness.keeper_client import KeeperClient
 from tools.harness.repository import ROOT
 from wraft.introducer._metrics import prometheus_text
-from wraft.introducer._settings import Keeping
+from wraft.introducer._settings import KeeperSettings
 
 pytestmark = pytest.mark.real_clock
 
@@ -23,8 +23,8 @@ HOW_TO = (ROOT / "docs/how_to/run_a_keeper.md").read_text()
 def test_every_limit_is_documented_with_its_default() -> None:
     rows = re.findall(r"^\| `--keep-([a-z-]+)` \| (\d+) \|", HOW_TO, re.MULTILINE)
     documented = {name.replace("-", "_"): int(value) for name, value in rows}
-    assert {*documented, "location", "hosts"} == {*Keeping.__struct_fields__}
-    assert all(getattr(Keeping(location=""), name) == n for name, n in documented.items())
+    assert {*documented, "location", "hosts"} == {*KeeperSettings.__struct_fields__}
+    assert all(getattr(KeeperSettings(location=""), name) == n for name, n in documented.items())
 
 
 async def test_every_metric_is_documented(tmp_path: Path) -> None:

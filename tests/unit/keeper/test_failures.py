@@ -22,7 +22,7 @@ from wraft.core._wire.messages import AppendReply, FetchLog, RequestVote, VoteRe
 from wraft.keeper import DatabaseError
 from wraft.keeper._group_commit import open_database
 from wraft.keeper._stored_copy import StoredCopy, Transaction
-from wraft.transport.keeper._frames import Rejection
+from wraft.transport.keeper.frames import Rejection
 
 pytestmark = pytest.mark.real_clock
 

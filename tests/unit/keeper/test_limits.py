@@ -27,7 +27,7 @@ from wraft.core._wire.messages import (
     VoteReply,
 )
 from wraft.keeper import _group_commit as group_commit
-from wraft.transport.keeper._frames import SEAL_BYTES, Copy, Create, Delete, Ping, Raft, Rejection
+from wraft.transport.keeper.frames import SEAL_BYTES, Copy, Create, Delete, Ping, Raft, Rejection
 
 pytestmark = pytest.mark.real_clock
 

@@ -16,9 +16,9 @@ from websockets.frames import Frame, Opcode
 
 from tools.harness.keeper_client import TIMEOUT, KeeperClient
 from tools.harness.ports import free_ports
-from wraft.cli.unstable.open_files import raise_file_limit
+from wraft.cli.open_files import raise_file_limit
 from wraft.core._wire.messages import FetchLog, FetchReply
-from wraft.transport.keeper import _frames as frames
+from wraft.transport.keeper import frames
 
 pytestmark = [
     pytest.mark.slow,

@@ -16,8 +16,8 @@ from wraft.cli import main
 from wraft.core._wire.messages import FetchLog, FetchReply, RequestVote, TimeoutNow, VoteReply
 from wraft.introducer._handshake import KEEPER_PATH
 from wraft.introducer._metrics import prometheus_text
-from wraft.transport.keeper import _frames as frames
-from wraft.transport.keeper._frames import Copy, Create, Delete, Peers, Ping, Relay
+from wraft.transport.keeper import frames
+from wraft.transport.keeper.frames import Copy, Create, Delete, Peers, Ping, Relay
 
 pytestmark = pytest.mark.real_clock
 

@@ -18,7 +18,7 @@ from wraft.core._wire.messages import Header, InstallSnapshot
 from wraft.keeper._database import Database
 from wraft.keeper._group_commit import GroupCommit, Job, open_database
 from wraft.keeper._stored_copy import COPY_BYTES
-from wraft.transport.keeper._frames import SEAL_BYTES, Close, Copy, Delete, Ping, Raft
+from wraft.transport.keeper.frames import SEAL_BYTES, Close, Copy, Delete, Ping, Raft
 
 pytestmark = pytest.mark.real_clock
 
@@ -32,7 +32,9 @@ def held_bytes(database: Database, number: int) -> int:
         for table in ("copies", "entries", "chunks")
         for row in database.execute(f"SELECT * FROM keeper_{table} WHERE number = ?", (number,))
     ]
-    return sum(64 + sum(len(value) if isinstance(value, bytes) else 8 for value in row) for row in rows)
+    return sum(
+        64 + sum(len(value) if isinstance(value, bytes) else 8 for value in row) for row in rows
+    )
 
 
 def wasteful_request(rng: Random, eve: KeeperClient) -> KeeperRequest:

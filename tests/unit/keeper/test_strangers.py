@@ -28,7 +28,7 @@ from wraft.core._wire.messages import (
     RequestVote,
 )
 from wraft.introducer import KeeperError, Server, serve
-from wraft.transport.keeper._frames import (
+from wraft.transport.keeper.frames import (
     MAX_FRAME_BYTES,
     Copy,
     Create,

@@ -27,7 +27,7 @@ from wraft.core._wire.messages import (
 )
 from wraft.keeper import _group_commit as group_commit
 from wraft.keeper import _viewers as viewers
-from wraft.transport.keeper import _frames as frames
+from wraft.transport.keeper import frames
 
 pytestmark = pytest.mark.real_clock
 

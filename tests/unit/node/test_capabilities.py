@@ -22,7 +22,9 @@ def node_with(storage: Storage, state: Struct | None = None) -> Node[Any]:
 
 def capabilities(value: object) -> set[type]:
     protocols = vars(interfaces).values()
-    optional = [protocol for protocol in protocols if getattr(protocol, "_is_runtime_protocol", False)]
+    optional = [
+        protocol for protocol in protocols if getattr(protocol, "_is_runtime_protocol", False)
+    ]
     return {protocol for protocol in optional if isinstance(value, protocol)}
 
 

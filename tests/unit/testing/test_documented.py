@@ -1,4 +1,4 @@
-"""The code and the commands in ``docs/how_to/testing.md`` run."""
+"""The code and the commands in `docs/how_to/testing.md` run."""
 
 import re
 import subprocess

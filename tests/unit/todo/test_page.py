@@ -42,7 +42,9 @@ def ben(visit: Visit[TodoState]) -> Page:
 def elements(node: Any) -> list[h.Element]:
     if isinstance(node, h.Element):
         return [node, *elements(node.children)]
-    return [element for child in node for element in elements(child)] if isinstance(node, list) else []
+    return (
+        [element for child in node for element in elements(child)] if isinstance(node, list) else []
+    )
 
 
 def draw(page: Page) -> list[h.Element]:
@@ -163,7 +165,9 @@ def test_line_breaks_that_are_pasted_into_a_title_become_spaces(ann: Page) -> No
 def test_only_web_addresses_are_links(ann: Page, title: str, links: list[str]) -> None:
     ann.room.do.add(title)
     label = [element for element in draw(ann) if element.tag == "label"][-1]
-    assert [element.attributes["href"] for element in elements(label) if element.tag == "a"] == links
+    assert [
+        element.attributes["href"] for element in elements(label) if element.tag == "a"
+    ] == links
 
 
 def test_others_see_who_edits_an_item(visit: Visit[TodoState], ann: Page, ben: Page) -> None:

@@ -73,7 +73,9 @@ def test_an_entry_of_an_old_term_is_on_a_majority_and_gets_lost() -> None:
     course = Course(LESSONS["old-term"])
     play(course, 5)
     world = course.history.world
-    holders = [member for member in "12345" if any(entry.data == b"x" for entry in world.log(member))]
+    holders = [
+        member for member in "12345" if any(entry.data == b"x" for entry in world.log(member))
+    ]
     assert len(holders) >= 3
     assert world.running()["1"].commit_index == 2
     play(course, 8)

@@ -28,7 +28,9 @@ def test_a_partition_and_its_end_are_told() -> None:
 
 def test_the_code_of_each_sentence_can_be_read() -> None:
     actions = "40000stop5.50000cut1.60000write2.90000start5.95000join1.99000timeout3.120000slow4"
-    sources = {event.source for event in told(History(4, actions=read_actions(actions)), 3.0)} - {""}
+    sources = {event.source for event in told(History(4, actions=read_actions(actions)), 3.0)} - {
+        ""
+    }
     assert len(sources) > 10
     for source in sources:
         assert read_source(source).startswith("def ")

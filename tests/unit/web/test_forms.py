@@ -83,7 +83,10 @@ def test_a_form_fills_a_command_and_keeps_entries_that_do_not_fit() -> None:
     ann = window_of(
         lambda bill, room: h.form(
             h.input(name="amount", type="number", aria_label="Amount"),
-            [h.input(name="people", type="checkbox", value=name, aria_label=name) for name in "abc"],
+            [
+                h.input(name="people", type="checkbox", value=name, aria_label=name)
+                for name in "abc"
+            ],
             h.button("Split"),
             [h.p(name, " ", share) for name, share in bill.shares.items()],
             on_submit=room.do.split,

@@ -1,4 +1,4 @@
-"""What a view gets while changes are pending, in a page and in a ``Visit`` alike."""
+"""What a view gets while changes are pending, in a page and in a `Visit` alike."""
 
 from collections.abc import AsyncIterator
 from contextlib import suppress

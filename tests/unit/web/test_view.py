@@ -124,7 +124,10 @@ def view(_log: Log, room: Room[Log]) -> h.Element:
             h.button("Send"),
             on_submit=lambda **fields: room.do.write(json.dumps(fields, sort_keys=True)),
         ),
-        [h.p(name, h.button("Sign", on_click=sign, disabled=name == "b"), key=name) for name in "ab"],
+        [
+            h.p(name, h.button("Sign", on_click=sign, disabled=name == "b"), key=name)
+            for name in "ab"
+        ],
         h.a("Next", href=room.link("/next")),
         h.p("Here: ", [person.name for person in room.people]),
         h.p("secret", hidden=True),

@@ -58,7 +58,11 @@ def review(state: TodoState, room: Room[TodoState]) -> tuple[dict[str, Todo], di
 
 def refused_changes(room: Room[TodoState], id: str) -> list[Change]:
     """Return the refused changes of an item."""
-    return [change for change in room.changes if change.error and getattr(change.command, "id", "") == id]
+    return [
+        change
+        for change in room.changes
+        if change.error and getattr(change.command, "id", "") == id
+    ]
 
 
 def forget(room: Room[TodoState], id: str) -> bool:

@@ -50,7 +50,8 @@ def view(chat: Chat, room: Room[Chat]) -> h.Element:
         h.h1("Chat"),
         h.ol(map(line, saved), start=newest - len(saved) + 1),
         h.ul(
-            (line(message) for message in chat.messages if message.number > newest), aria_label="Not sent yet"
+            (line(message) for message in chat.messages if message.number > newest),
+            aria_label="Not sent yet",
         ),
         h.form(entry, h.button("Send"), on_submit=send),
         h.div(key=newest, on_mount=lambda end: end.scrollIntoView()),  # new with each message

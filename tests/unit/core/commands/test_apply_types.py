@@ -1,4 +1,4 @@
-"""The types of commands and results come from the annotations of ``apply``."""
+"""The types of commands and results come from the annotations of `apply`."""
 
 from collections.abc import Iterator
 from typing import Any

@@ -1,4 +1,4 @@
-"""Methods with ``@command`` are the commands of a State."""
+"""Methods with `@command` are the commands of a State."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ def test_a_result_has_the_type_of_its_method() -> None:
 
 
 def test_wrong_arguments_fail_in_mypy_and_before_the_log() -> None:
-    """``mypy --strict`` reports each of these comments that it does not need."""
+    """`mypy --strict` reports each of these comments that it does not need."""
     with pytest.raises(TypeError, match=r"Notes.add\(text, times\): missing .* 'text'"):
         Notes.add()  # type: ignore[call-arg]  # the point
     with pytest.raises(TypeError, match="multiple values"):

@@ -11,7 +11,7 @@ WIDE = 100
 
 
 def replicating(*sent: int) -> PeerProgress:
-    """A peer that has all up to entry 5, and was sent messages of 10 bytes that end at ``sent``."""
+    """A peer that has all up to entry 5, and was sent messages of 10 bytes that end at `sent`."""
     progress = PeerProgress(6, now=0.0)
     progress.on_accepted(5)
     for last in sent:

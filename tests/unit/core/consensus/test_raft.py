@@ -1,6 +1,6 @@
 """The term rule, and the order of inputs in a step.
 
-``test_raft_fuzz.py`` sends arbitrary messages.
+`test_raft_fuzz.py` sends arbitrary messages.
 """
 
 from collections.abc import Callable

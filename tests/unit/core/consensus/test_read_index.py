@@ -30,7 +30,7 @@ def leader(configuration: Configuration = ABC, config: Config | None = None) -> 
 
 
 def acknowledge(member: Member, peer: NodeId, number: int | None = None) -> Output:
-    """Receive the reply of ``peer`` to a round, by default the latest."""
+    """Receive the reply of `peer` to a round, by default the latest."""
     raft = member.raft
     number = leadership_of(raft).read_round if number is None else number
     return member.receive(

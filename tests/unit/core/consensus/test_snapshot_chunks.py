@@ -80,7 +80,7 @@ def test_a_snapshot_that_differs_from_its_messages_is_dropped(wrong: InstallSnap
 
 
 def outgoing(offset: int = 0) -> OutgoingSnapshot:
-    """A snapshot whose receiver has replied that it has ``offset`` bytes."""
+    """A snapshot whose receiver has replied that it has `offset` bytes."""
     snapshot = OutgoingSnapshot(ENCODED)
     snapshot.on_reply(offset, snapshot.next_probe())
     return snapshot

@@ -1,6 +1,6 @@
 """Snapshots that a member takes, and that a leader sends to its peers.
 
-``test_snapshot_transfer_installed.py`` has the receiver.
+`test_snapshot_transfer_installed.py` has the receiver.
 """
 
 import pytest

@@ -28,7 +28,7 @@ SIZE = len(ENCODED.payload)
 def chunk(
     offset: int = 0, size: int = SIZE, *, term: int = 4, encoded: EncodedSnapshot = ENCODED
 ) -> InstallSnapshot:
-    """Return a chunk of a snapshot. With the size 0 it is the probe number ``offset``."""
+    """Return a chunk of a snapshot. With the size 0 it is the probe number `offset`."""
     data = encoded.payload[offset : offset + size]
     total = len(encoded.payload)
     return InstallSnapshot(term, encoded.index, encoded.term, total, encoded.digest, offset, data)

@@ -14,7 +14,7 @@ from wraft.core.host import QueuedCommand
 
 
 class Text(Struct, frozen=True):
-    """Append ``text``."""
+    """Append `text`."""
 
     text: str
 
@@ -50,7 +50,7 @@ class FailingStorage(dict[int, bytes]):
 
 
 class QueueRig:
-    """The queue of a member that leads its cluster. ``apply`` decides what its log contains."""
+    """The queue of a member that leads its cluster. `apply` decides what its log contains."""
 
     def __init__(self, config: Config | None = None, *, max_clients: int = 256) -> None:
         self.config = config or Config()

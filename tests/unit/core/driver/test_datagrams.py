@@ -111,7 +111,9 @@ def test_a_flood_leaves_time_for_other_messages() -> None:
     for millisecond in range(1000):
         for _ in range(10):
             member.router.send(b"x" * 10_000, "", millisecond / 1000)
-        size += sum(len(datagram.data) for _peer, datagrams in member.sent() for datagram in datagrams)
+        size += sum(
+            len(datagram.data) for _peer, datagrams in member.sent() for datagram in datagrams
+        )
     assert 150_000 < size < 350_000
 
 

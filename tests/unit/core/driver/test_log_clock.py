@@ -24,7 +24,7 @@ YEARS = 1e8
 
 
 class Member:
-    """It has just applied an entry of the time ``log``, and has a timer at ``timer``."""
+    """It has just applied an entry of the time `log`, and has a timer at `timer`."""
 
     def __init__(
         self, *, log: float, wall: float, timer: float = inf, is_duration: bool = False

@@ -65,7 +65,7 @@ class Client:
     def reply(
         self, attempt: int, status: OperationStatus, reason: str = "", *, latest: str = "other.2"
     ) -> list[OperationRequested]:
-        """Handle a reply at time 0.5. ``latest`` is the latest change that the leader knows."""
+        """Handle a reply at time 0.5. `latest` is the latest change that the leader knows."""
         reply = OperationReply(NAME, attempt, status, reason, 7, latest)
         return self.operations.on_replies([reply], 0.5)
 

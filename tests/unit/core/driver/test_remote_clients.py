@@ -145,7 +145,9 @@ def clients_of(rig: Rig, count: int) -> list[Client]:
 def entries_sent(rig: Rig) -> list[list[bytes]]:
     """Return the entries of each message to "b" since the last call."""
     appends = [message for message in rig.to("b") if isinstance(message, AppendEntries)]
-    return [[one.data for one in message.entries] for message in appends if message.entries]
+    return [
+        [appended.data for appended in message.entries] for message in appends if message.entries
+    ]
 
 
 def test_batches_that_arrive_together_share_a_message_and_a_write_in_their_order() -> None:
@@ -164,7 +166,10 @@ def test_a_follower_forwards_batches_that_arrive_together_in_one_message() -> No
     first, *others = (client.put().request for client in clients_of(rig, 16))
     rig.wait(0)
     forwards = [message for message in rig.to("b") if isinstance(message, Forward)]
-    assert [[proposal.request for proposal in each.proposals] for each in forwards] == [[first], others]
+    assert [[proposal.request for proposal in each.proposals] for each in forwards] == [
+        [first],
+        others,
+    ]
 
 
 def test_a_single_write_does_not_wait_although_other_clients_are_connected() -> None:

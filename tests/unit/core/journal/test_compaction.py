@@ -10,9 +10,7 @@ from tests.unit.core.support import lowered
 from wraft.core import Config
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.log import Restored, Snapshot
-import pytest
-from wraft.core._journal.writer import SnapshotFailed
-from wraft.core._journal.writer import Compaction, threshold_factor
+from wraft.core._journal.writer import Compaction, SnapshotFailed, threshold_factor
 from wraft.core._state_machine.state_machine import StateMachine
 
 CONFIG = Config(snapshot_entries=100)

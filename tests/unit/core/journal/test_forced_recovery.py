@@ -47,7 +47,7 @@ async def storages_of_three() -> list[MemoryStorage]:
     storages = [MemoryStorage() for _ in range(3)]
     async with three(storages) as members:
         await members[0].propose(KeyValue.put("k", "v"))
-        await eventually(lambda: all(items(one) == {"k": "v"} for one in members))
+        await eventually(lambda: all(items(node) == {"k": "v"} for node in members))
     return storages
 
 

@@ -20,7 +20,13 @@ from wraft.core._journal.records import (
     write_record,
 )
 from wraft.core._types import Entry
-from wraft.core._wire.records import CheckpointRecord, Identity, Incarnation, Step, encode_record
+from wraft.core._wire.records import (
+    CheckpointRecord,
+    IdentityRecord,
+    Incarnation,
+    Step,
+    encode_record,
+)
 from wraft.core.errors import JournalDamaged, UnsupportedVersion, WrongJournal
 from wraft.core.interfaces import Journal
 
@@ -67,7 +73,7 @@ def one_entry_each(count: int) -> list[bytes]:
 
 
 def damaged(records: Sequence[bytes], number: int) -> list[bytes]:
-    """Change one byte of record ``number``, counted from 1."""
+    """Change one byte of record `number`, counted from 1."""
     data = bytearray(records[number - 1])
     data[-1] ^= 1
     return [*records[: number - 1], bytes(data), *records[number:]]
@@ -130,7 +136,7 @@ def test_a_missing_or_repeated_record_is_an_error(order: list[int], error: str) 
     "records,error",
     [
         ([step(1, 1)], "record 1 does not name the member"),
-        ([first_record("a"), encode_record(Identity(2, "a"))], "record 2 names the member"),
+        ([first_record("a"), encode_record(IdentityRecord(2, "a"))], "record 2 names the member"),
         ([first_record("a"), step(2, 5), step(3, 4)], "record 3 has term 4, after term 5"),
         (
             [first_record("a"), encode_record(Step(2, 1, None, 0, (Entry(2, 1, 1, b""),)))],

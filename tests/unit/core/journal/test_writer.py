@@ -16,7 +16,7 @@ SNAPSHOT = Snapshot(1, 1, 1, Configuration.of("a"), b"")
 
 
 class Storage:
-    """Lists what was stored: records with ``sync``, and checkpoints."""
+    """Lists what was stored: records with `sync`, and checkpoints."""
 
     def __init__(self) -> None:
         self.stored: list[tuple[bytes, bool | None]] = []

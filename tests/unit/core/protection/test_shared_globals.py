@@ -12,7 +12,7 @@ import pytest
 from msgspec import Struct
 
 from wraft.core import CommandFailed, Context, Node, Refused, command
-from wraft.core._protection import shared_globals as sharing
+from wraft.core._protection import shared_globals as alias_guard
 from wraft.core.errors import InvalidState, NondeterminismError
 from wraft.testing import Replica, check_state
 
@@ -163,7 +163,7 @@ def test_the_state_is_not_searched_for_a_result_a_traceback_or_a_new_item(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     start_many(replica := member())
-    monkeypatch.delattr(sharing, "_held_elsewhere")
+    monkeypatch.delattr(alias_guard, "_held_elsewhere")
     assert replica.propose(Lists.look("global")) == ["milk"]
     with pytest.raises(Refused):
         replica.propose(Lists.look("global", refuses=True))

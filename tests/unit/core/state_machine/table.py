@@ -1,4 +1,4 @@
-"""A card game, as a State with ``@command``."""
+"""A card game, as a State with `@command`."""
 
 from __future__ import annotations
 

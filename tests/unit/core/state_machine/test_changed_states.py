@@ -16,7 +16,7 @@ from wraft.core.errors import UnsupportedVersion
 
 
 def load(old: Any, new: Any) -> Any:
-    saver, loader = (serializer_of(one, releases_of(type(one)).number) for one in (old, new))
+    saver, loader = (serializer_of(data, releases_of(type(data)).number) for data in (old, new))
     loader.load(saver.save())
     return new
 

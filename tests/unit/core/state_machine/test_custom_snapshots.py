@@ -1,4 +1,4 @@
-"""A State with its own ``snapshot`` may hold anything, but must restore what it compares."""
+"""A State with its own `snapshot` may hold anything, but must restore what it compares."""
 
 import pytest
 

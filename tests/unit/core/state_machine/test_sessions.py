@@ -257,7 +257,9 @@ def flood(sessions: Sessions, clients: int) -> list[SessionCommands]:
 def test_unacknowledged_outcomes_do_not_accumulate(clients: int) -> None:
     sessions = Sessions()
     flood(sessions, clients)
-    stored = [outcome for session in sessions.clients.values() for outcome in session.outcomes.values()]
+    stored = [
+        outcome for session in sessions.clients.values() for outcome in session.outcomes.values()
+    ]
     assert len(stored) <= MAX_OUTCOMES
     assert sessions.result_bytes == sum(len(outcome.data) for outcome in stored)
 

@@ -1,4 +1,4 @@
-"""A State behind bytes: commands are applied once, and errors of ``apply`` are results."""
+"""A State behind bytes: commands are applied once, and errors of `apply` are results."""
 
 from asyncio import CancelledError
 from functools import partial

@@ -22,7 +22,7 @@ Point = namedtuple("Point", "x")  # noqa: PYI024 - it stands for any subclass of
 
 @dataclass(frozen=True)
 class Kind:
-    """An annotation and its values. If ``is_exact``, they match it and must be accepted."""
+    """An annotation and its values. If `is_exact`, they match it and must be accepted."""
 
     annotation: Any
     values: st.SearchStrategy[Any] = field(repr=False)
@@ -44,7 +44,7 @@ def _validate(self: Any) -> None:
 
 @dataclass(frozen=True)
 class Shape:
-    """How to define a class with the fields ``value`` and ``number``, and what to assign later."""
+    """How to define a class with the fields `value` and `number`, and what to assign later."""
 
     options: dict[str, Any] | None = None
     """The options of a Struct, or None for a dataclass."""
@@ -171,7 +171,7 @@ def _mappings(draw: st.DrawFn, items: st.SearchStrategy[Kind]) -> Kind:
 
 
 def _record(item: Kind, shape: Shape, *, as_base: bool = False) -> Kind:
-    """A Struct or dataclass that holds ``item``, optionally annotated with its base class."""
+    """A Struct or dataclass that holds `item`, optionally annotated with its base class."""
     cls = shape.define(item.annotation)
     annotation = cls.__base__ if as_base and cls.__name__ == "Derived" else cls
     values = item.values.map(lambda value: shape.fill(cls(value), value))

@@ -61,7 +61,7 @@ def class_of(annotation: Any) -> Any:
 
 
 def arrives_as(value: Any, target: Any, in_state: bool) -> Any:
-    """Return ``target`` if converting the value to it is harmless, and its own class otherwise."""
+    """Return `target` if converting the value to it is harmless, and its own class otherwise."""
     cls, is_int_enum = type(value), isinstance(value, IntEnum) and not in_state
     if target is float and (cls is int or is_int_enum) and float(value) == value:
         return float

@@ -9,7 +9,7 @@ from msgspec import Struct
 
 from wraft.core import Context, command
 from wraft.core._protection.mirror import Mirror
-from wraft.core._protection.shared_globals import Sharing
+from wraft.core._protection.shared_globals import AliasGuard
 from wraft.core._values.digest import digest_of
 from wraft.core._values.equality import state_difference
 
@@ -24,7 +24,7 @@ class Box(Struct):
 
 def mirror_undoes(original: object, replacement: object) -> bool:
     state, private = Box(), Box(original)
-    mirror = Mirror(state, private, Sharing(private), lambda: None, lambda: None)
+    mirror = Mirror(state, private, AliasGuard(private), lambda: None, lambda: None)
     state.value = replacement
     return mirror.check()
 

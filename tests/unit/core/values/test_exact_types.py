@@ -13,7 +13,7 @@ from msgspec import UNSET, Meta, Struct, UnsetType, defstruct
 from msgspec.msgpack import encode
 
 from tests.unit.core.state_machine.values import KINDS, Color, Level, Word
-from wraft.core._pace import Pace
+from wraft.core._progress_meter import ProgressMeter
 from wraft.core._values.coercions import ValueChanged, is_exact_number
 from wraft.core._values.equality import find_difference
 from wraft.core._values.exact_types import doubtful_parts, is_plain
@@ -77,7 +77,7 @@ def test_a_plain_value_survives_a_round_trip(data: st.DataObject) -> None:
         return  # No State or command can have this annotation.
     if is_plain(state, type(state)):
         assert_survives(state)
-    if doubtful_parts(state, Pace()) == []:
+    if doubtful_parts(state, ProgressMeter()) == []:
         assert_survives(state, unshared=True)
 
 
@@ -110,7 +110,7 @@ def test_a_plain_value_survives_a_round_trip(data: st.DataObject) -> None:
 )
 def test_ordinary_values_need_no_round_trip(kind: Any, good: Any, bad: Any) -> None:
     assert is_plain(good, kind)
-    assert doubtful_parts(state_of(kind, [good]), Pace()) == []
+    assert doubtful_parts(state_of(kind, [good]), ProgressMeter()) == []
     assert_survives(state_of(kind, [good]))
     assert not is_plain(bad, kind)
     assert not is_plain([good] * 1500 + [bad], list[kind])
@@ -125,7 +125,7 @@ def test_a_cycle_is_not_plain() -> None:
 def test_an_object_that_is_stored_twice_is_found_across_batches() -> None:
     dogs = [Dog() for _ in range(1500)]
     dogs[-1].puppies = dogs[0].puppies
-    assert doubtful_parts(state_of(Dog, dogs), Pace()) is None
+    assert doubtful_parts(state_of(Dog, dogs), ProgressMeter()) is None
 
 
 Kennel = defstruct("Kennel", [("dog", Dog)], frozen=True)
@@ -134,9 +134,9 @@ Kennel = defstruct("Kennel", [("dog", Dog)], frozen=True)
 @pytest.mark.parametrize("kind", [tuple[Dog], tuple[Dog, ...], Kennel])
 def test_a_mutable_part_of_a_shared_immutable_value_is_stored_twice(kind: Any) -> None:
     values = [Kennel(Dog()) if kind is Kennel else (Dog(),) for _ in range(1500)]
-    assert doubtful_parts(state_of(kind, values), Pace()) == []
+    assert doubtful_parts(state_of(kind, values), ProgressMeter()) == []
     values[-1] = values[0]
-    assert doubtful_parts(state_of(kind, values), Pace()) is None
+    assert doubtful_parts(state_of(kind, values), ProgressMeter()) is None
 
 
 def test_objects_with_hooks_still_make_the_round_trip() -> None:

@@ -61,7 +61,7 @@ LOOK_ALIKES: list[tuple[Any, Any]] = [
 
 
 def describe(value: Any, seen: list[Any]) -> object:
-    """Return all that a command could find out about a value. ``seen`` gets its mutable parts."""
+    """Return all that a command could find out about a value. `seen` gets its mutable parts."""
     if isinstance(value, list | dict | set | Box | Record):
         if id(value) in (ids := list(map(id, seen))):
             return "same as", ids.index(id(value))

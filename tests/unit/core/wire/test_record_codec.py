@@ -14,7 +14,7 @@ from tests.unit.core.support import sealed
 from wraft.core._wire.records import (
     CheckpointRecord,
     DigestRecord,
-    Identity,
+    IdentityRecord,
     Record,
     Step,
     decode_record,
@@ -34,13 +34,13 @@ def test_a_record_is_decoded_as_it_was(record: Record) -> None:
 def test_a_record_is_a_version_a_checksum_and_its_content() -> None:
     body = b"\x94\x00\x01\xa1a\xc3"
     checksum = crc32(b"\x01" + body).to_bytes(4, "big")
-    assert encode_record(Identity(1, "a", bootstraps=True)) == b"\x01" + checksum + body
+    assert encode_record(IdentityRecord(1, "a", bootstraps=True)) == b"\x01" + checksum + body
 
 
 def test_the_documentation_has_all_records_and_their_fields() -> None:
     identity = ["sequence=1", "node_id", "bootstraps=False"]
     assert documented("journal.md") == {
-        (tag_of(Identity), "Identity"): identity,
+        (tag_of(IdentityRecord), "IdentityRecord"): identity,
         (tag_of(Step), "Step"): fields_of(Step),
         (tag_of(CheckpointRecord), "CheckpointRecord"): fields_of(CheckpointRecord),
         (tag_of(DigestRecord), "DigestRecord"): fields_of(DigestRecord),

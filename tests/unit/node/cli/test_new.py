@@ -8,7 +8,7 @@ import pytest
 
 from wraft.cli import main
 from wraft.node._errors import ExitCode
-from wraft.transport.common.unstable import durability_of, is_key
+from wraft.transport.common.cluster_key import durability_of, is_key
 
 
 def test_it_prints_a_key(capsys: pytest.CaptureFixture[str]) -> None:

@@ -9,7 +9,7 @@ from tests.headless.processes import wraft
 from wraft.node import Rights
 from wraft.node._cli import credentials, subcommand
 from wraft.node._errors import ExitCode
-from wraft.transport.common.unstable import ClientToken, new_token
+from wraft.transport.common.client_token import ClientToken, new_token
 
 KEY, TOKEN = "f" * 32, new_token()
 SERVER = ("--server", "127.0.0.1:9")

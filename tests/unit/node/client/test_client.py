@@ -25,7 +25,7 @@ from wraft.node._client.command_connection import CommandConnection
 from wraft.node._errors import ExitCode, RequestFailed
 from wraft.node._member.requests import GetStatus, Transfer
 from wraft.node._service import budget, client_server
-from wraft.transport.common.unstable import new_token
+from wraft.transport.common.client_token import new_token
 
 pytestmark = pytest.mark.real_clock
 

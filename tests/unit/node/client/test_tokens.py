@@ -29,8 +29,8 @@ from wraft.node._errors import RequestFailed
 from wraft.node._member.requests import CreateToken, ListTokens, RevokeToken
 from wraft.node._service import client_server, tokens
 from wraft.transport.common import ConnectionSettings
-from wraft.transport.common.unstable import ClientToken
-from wraft.transport.tcp.unstable import NoMemberFound, TcpClient
+from wraft.transport.common.client_token import ClientToken
+from wraft.transport.tcp.client import NoMemberFound, TcpClient
 
 pytestmark = pytest.mark.real_clock
 
@@ -291,7 +291,8 @@ async def test_tokens_that_are_made_concurrently_leave_room_for_a_new_key(
     async with cluster(3) as members:
         stores = [member.tokens for member in members.members]
         made = await asyncio.gather(
-            *(store.create(ALL_RIGHTS, name="x" * 40_000) for store in stores), return_exceptions=True
+            *(store.create(ALL_RIGHTS, name="x" * 40_000) for store in stores),
+            return_exceptions=True,
         )
         assert ["revoke some first" in str(result) for result in made].count(True) == 2
         await asyncio.gather(*(store.create(ALL_RIGHTS) for store in stores * 2))

@@ -21,7 +21,7 @@ from wraft.core import (
 )
 from wraft.node import Client, ClientRejected, Member, NotConnected, PermissionDenied, Rights
 from wraft.node.testing import BlockingLocalCluster
-from wraft.transport.common.unstable import new_token
+from wraft.transport.common.client_token import new_token
 from wraft.transport.tcp import TcpTransport
 
 TOKEN: Any = new_token()

@@ -16,7 +16,7 @@ from wraft.node._client.command_connection import CommandConnection
 from wraft.node._doctor.finding import examine_report
 from wraft.node._member.requests import GetStatus, ListTokens
 from wraft.node._service.rights import Caller
-from wraft.transport.common.unstable import ClientToken
+from wraft.transport.common.client_token import ClientToken
 from wraft.transport.tcp import TcpTransport
 
 pytestmark = pytest.mark.real_clock
@@ -113,7 +113,9 @@ async def test_doctor_reports_that_the_time_of_the_log_stays_ahead(machine: Mach
     async def problems() -> list[str]:
         report = await GetStatus().run(machine.member, Caller("", "a test", ALL_RIGHTS))
         findings = examine_report(report)
-        return [finding.text for finding in findings if finding.is_problem and finding.subject == "time"]
+        return [
+            finding.text for finding in findings if finding.is_problem and finding.subject == "time"
+        ]
 
     await machine.member.node.propose("with the right clock")
     assert await problems() == []

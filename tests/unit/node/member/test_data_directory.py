@@ -12,9 +12,9 @@ import msgspec
 import pytest
 
 from wraft.node import DataDirectoryRefused
-from wraft.node._data_directory import DataDirectory, Identity, read_identity
+from wraft.node._data_directory import DataDirectory, MemberFile, read_identity
 
-MEMBER = Identity(node_id="a" * 16, cluster_name="1" * 16, key_names=("1" * 16,), state="m:S")
+MEMBER = MemberFile(node_id="a" * 16, cluster_name="1" * 16, key_names=("1" * 16,), state="m:S")
 NEW = msgspec.structs.replace(MEMBER, node_id="b" * 16)
 
 

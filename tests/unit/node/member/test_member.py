@@ -21,8 +21,8 @@ from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.node import DataDirectoryInUse, DataDirectoryRefused, Member, Metrics
 from wraft.node._data_directory import default_name
 from wraft.testing.conformance._waiting import until
-from wraft.transport.common import new_member_id
-from wraft.transport.common.unstable import is_member_name
+from wraft.transport.common import new_node_id
+from wraft.transport.common.node_id import is_member_name
 
 LINK = f"http://localhost:8000/todo/#{KEY}/"
 
@@ -199,7 +199,7 @@ async def test_a_member_that_stores_continues_after_two_that_do_not(
     async def visit(stack: AsyncExitStack) -> Node[KeyValue]:
         options: dict[str, Any] = {"transport": network.transport(), "config": config}
         if kind != "member":
-            options.update(storage=MemoryStorage(), node_id=new_member_id())
+            options.update(storage=MemoryStorage(), node_id=new_node_id())
         if kind == "node":
             return await stack.enter_async_context(Node(KeyValue(), **options))
         metrics = None if kind == "member" else Metrics()

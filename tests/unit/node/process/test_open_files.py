@@ -2,7 +2,7 @@
 
 import resource
 
-from wraft.cli.unstable.open_files import raise_file_limit
+from wraft.cli.open_files import raise_file_limit
 from wraft.node._process.member_process import OPEN_FILES
 
 

@@ -16,7 +16,7 @@ from tests.unit.node.store import Store
 from wraft.core import NoLeader
 from wraft.node import Client, DataDirectoryRefused, NotConnected
 from wraft.node._client.command_connection import CommandConnection, call_member
-from wraft.node._data_directory import Identity
+from wraft.node._data_directory import MemberFile
 from wraft.node._errors import ExitCode, RequestFailed
 from wraft.node._member.requests import (
     GetState,
@@ -164,7 +164,7 @@ def test_the_client_tells_a_stopped_member_from_a_missing_one(tmp_path: Path) ->
     with pytest.raises(RequestFailed, match="has no member") as caught:
         call_member(LocalConnector(tmp_path), GetStatus())
     assert caught.value.code == ExitCode.NOT_RUNNING
-    identity = Identity(node_id="a", cluster_name="s", state="m:S")
+    identity = MemberFile(node_id="a", cluster_name="s", state="m:S")
     (tmp_path / "member.json").write_bytes(msgspec.json.encode(identity))
     with pytest.raises(RequestFailed, match="is not running: `wraft run --data"):
         call_member(LocalConnector(tmp_path), GetStatus())

@@ -18,9 +18,8 @@ from tests.unit.storage.refusals import is_refusal
 from wraft.core import InvalidConfig
 from wraft.core.errors import JournalDamaged
 from wraft.storage.indexeddb.unstable import journal_prefix
-from wraft.storage.localstorage import QUOTA, clear, clusters
+from wraft.storage.localstorage import QUOTA, clear, clusters, find_member, free_space
 from wraft.storage.localstorage._stored_clusters import remove_orphans
-from wraft.storage.localstorage.unstable import find_member, free_space
 
 FOREIGN = {
     "theme": "dark",

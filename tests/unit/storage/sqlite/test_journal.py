@@ -8,11 +8,11 @@ from wraft.storage.sqlite import _journal as journal
 from wraft.storage.sqlite._journal import (
     ROWS,
     TABLES,
-    DamageFound,
     insert_records,
     read_journal,
     write_checkpoint,
 )
+from wraft.storage.sqlite.integrity import DamageFound
 
 
 @pytest.fixture

@@ -32,7 +32,9 @@ pytestmark = pytest.mark.real_clock
 
 
 def threads() -> list[str]:
-    return [thread.name for thread in threading.enumerate() if thread.name == "wraft-storage-sqlite"]
+    return [
+        thread.name for thread in threading.enumerate() if thread.name == "wraft-storage-sqlite"
+    ]
 
 
 @pytest.mark.parametrize("name", ["", "x" * 201, "two\nlines", "nul\0"])

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from tests.unit.storage.sqlite.support import CLUSTER, flip, loaded, size
-from wraft.storage.sqlite._database import Database, check_log
-from wraft.storage.sqlite._journal import DamageFound
+from wraft.storage.sqlite._database import Database
+from wraft.storage.sqlite.integrity import DamageFound, check_log
 
 HEADER, FRAME = 32, 24
 

@@ -19,7 +19,7 @@ ABC = Configuration.of("abc")
 
 
 class FakeMember(Struct):
-    """A ``MemberView``."""
+    """A `MemberView`."""
 
     node_id: str = "a"
     role: Role = Role.FOLLOWER

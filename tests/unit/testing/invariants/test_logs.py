@@ -138,7 +138,7 @@ def two_replicas() -> StateMachineSafety:
 
 
 def member(name: str, index: int = 1) -> FakeMember:
-    """A member that may apply entries up to ``index``."""
+    """A member that may apply entries up to `index`."""
     return FakeMember(name, commit_index=index, durable_index=index)
 
 

@@ -4,7 +4,7 @@
     b          |-put 2 = 1------|
 
 Bars mark the call and the return. An operation without a second bar did not return. One without
-``=`` has returned None. ``cas none 1`` expects that there is no value.
+`=` has returned None. `cas none 1` expects that there is no value.
 """
 
 import re

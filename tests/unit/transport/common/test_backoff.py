@@ -2,7 +2,7 @@
 
 from random import Random
 
-from wraft.transport.common.unstable.dialing import retry_delay
+from wraft.transport.common.dialing import retry_delay
 
 
 def test_the_delay_doubles_up_to_a_limit_less_a_random_part() -> None:

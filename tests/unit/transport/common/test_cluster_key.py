@@ -5,7 +5,7 @@ import hashlib
 import pytest
 
 from wraft.transport.common import Durability, InvalidInvitationError, Kind, cluster_name, new_key
-from wraft.transport.common.unstable import (
+from wraft.transport.common.cluster_key import (
     durability_of,
     is_key,
     key_bytes,

@@ -4,8 +4,8 @@ import itertools
 
 import pytest
 
-from wraft.transport.common.unstable.fencing import IncarnationHistory, IncarnationsSeen
-from wraft.transport.common.unstable.framing import Incarnation
+from wraft.transport.common.fencing import IncarnationHistory, IncarnationsSeen
+from wraft.transport.common.framing import Incarnation
 
 ONE, TWO = "1" * 16, "2" * 16
 

@@ -8,8 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from wraft.transport.common import JsonDecoder
-from wraft.transport.common._decoding import MAX_NESTING
-from wraft.transport.common.unstable import is_too_deep
+from wraft.transport.common.decoding import MAX_NESTING, is_too_deep
 
 texts = st.text('[]{}"\\a', max_size=6)
 values = st.recursive(texts, lambda inner: st.lists(inner) | st.dictionaries(texts, inner))

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from wraft.transport.common.unstable.member_transport import MemberTransport
+from wraft.transport.common.member_transport import MemberTransport
 
 KEY = "0123456789abcdef" * 2
 MEMBER = "a" * 16

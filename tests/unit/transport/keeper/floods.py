@@ -10,7 +10,7 @@ from websockets.asyncio.server import ServerConnection, serve
 from websockets.exceptions import ConnectionClosed
 from websockets.frames import Frame, Opcode
 
-from wraft.transport.keeper import _frames as frames
+from wraft.transport.keeper import frames
 
 NO_COPY = frames.Copy(None, 0, 0, 0)
 PADDING = [()] * 4_000_000

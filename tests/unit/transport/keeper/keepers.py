@@ -15,9 +15,15 @@ from tools.harness.ports import free_ports
 from wraft.core import Node, Viewer
 from wraft.core.memory import MemoryStorage
 from wraft.keeper import KeeperServer, Limits
-from wraft.transport.common import ConnectionSettings, Kind, new_key, new_member_id
-from wraft.transport.keeper import KeeperEvent, KeeperInfo, SourceStatus, follow, view_key_of
-from wraft.transport.keeper import _frames as frames
+from wraft.transport.common import ConnectionSettings, Kind, new_key, new_node_id
+from wraft.transport.keeper import (
+    KeeperEvent,
+    KeeperInfo,
+    SourceStatus,
+    follow,
+    frames,
+    view_key_of,
+)
 from wraft.transport.keeper.native import NativeKeeperTransport, NativePlatform
 
 SETTINGS = ConnectionSettings(ping_interval=0.05, dead_after=60)
@@ -122,9 +128,11 @@ class Visit:
 
 async def look_at(transport: NativeKeeperTransport) -> tuple[KeeperInfo, ...]:
     """Return what each keeper tells a newcomer, which joins no cluster."""
-    await transport.start(new_member_id(), lambda _peer, _message: None, lambda _peers: None)
+    await transport.start(new_node_id(), lambda _peer, _message: None, lambda _peers: None)
     try:
-        await eventually(lambda: all(keeper.connected or keeper.error for keeper in transport.keepers))
+        await eventually(
+            lambda: all(keeper.connected or keeper.error for keeper in transport.keepers)
+        )
         return transport.keepers
     finally:
         await transport.stop()

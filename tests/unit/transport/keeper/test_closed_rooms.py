@@ -13,8 +13,7 @@ from tests.waiting import eventually
 from wraft.core import OperationRefused, Viewer
 from wraft.keeper._sqlite import FILE_NAME
 from wraft.keeper._stored_copy import COPY_BYTES
-from wraft.transport.keeper import SourceStatus, follow, view_key_of
-from wraft.transport.keeper import _frames as frames
+from wraft.transport.keeper import SourceStatus, follow, frames, view_key_of
 from wraft.transport.keeper.native import NativePlatform
 
 pytestmark = pytest.mark.real_clock

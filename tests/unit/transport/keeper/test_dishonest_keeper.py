@@ -23,8 +23,7 @@ from wraft.core._wire.messages import (
     Removal,
     SnapshotReply,
 )
-from wraft.transport.keeper import _frames as frames
-from wraft.transport.keeper import view_key_of
+from wraft.transport.keeper import frames, view_key_of
 from wraft.transport.keeper._sealing import Forged, LogKey, open_reply, seal_request, signer_of
 from wraft.transport.keeper.native import NativePlatform
 

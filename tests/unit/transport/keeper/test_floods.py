@@ -32,8 +32,7 @@ from wraft.core._wire.messages import FetchReply
 from wraft.core.errors import MalformedMessage
 from wraft.core.memory import MemoryStorage
 from wraft.transport.common import CombinedTransport, Kind, new_key
-from wraft.transport.keeper import _connection
-from wraft.transport.keeper import _frames as frames
+from wraft.transport.keeper import _connection, frames
 from wraft.transport.keeper._connection import KeeperConnection
 from wraft.transport.keeper._platform import Flooded
 from wraft.transport.keeper.native import NativeKeeperTransport

@@ -10,8 +10,7 @@ from tests.waiting import eventually
 from wraft.core._wire.codec import decode_header, decode_message, encode_header, encode_message
 from wraft.core._wire.messages import FetchReply
 from wraft.core.recovery import force_new_cluster
-from wraft.transport.keeper import SourceStatus
-from wraft.transport.keeper import _frames as frames
+from wraft.transport.keeper import SourceStatus, frames
 
 pytestmark = pytest.mark.real_clock
 

@@ -15,8 +15,7 @@ from wraft.core._wire.codec import encode_message
 from wraft.core._wire.messages import FetchLog
 from wraft.keeper._sqlite import FILE_NAME
 from wraft.transport.common import new_key
-from wraft.transport.keeper import KeeperChanged, KeeperInfo, OtherCopy
-from wraft.transport.keeper import _frames as frames
+from wraft.transport.keeper import KeeperChanged, KeeperInfo, OtherCopy, frames
 from wraft.transport.keeper.native import NativeKeeperTransport
 
 pytestmark = pytest.mark.real_clock

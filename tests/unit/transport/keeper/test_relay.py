@@ -11,7 +11,7 @@ from tests.waiting import eventually
 from wraft.core import Transport, is_keeper
 from wraft.testing.conformance import TransportConformance
 from wraft.transport.common import CombinedTransport, LossReason, PeerLost
-from wraft.transport.keeper import _frames as frames
+from wraft.transport.keeper import frames
 from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.transport.tcp import TcpTransport
 

@@ -14,7 +14,7 @@ from wraft.core._types import Index, next_generation
 from wraft.core._wire.codec import decode_header, decode_message, encode_header, encode_message
 from wraft.core._wire.messages import FetchReply, Header
 from wraft.core.recovery import force_new_cluster
-from wraft.transport.keeper import _frames as frames
+from wraft.transport.keeper import frames
 
 pytestmark = pytest.mark.real_clock
 

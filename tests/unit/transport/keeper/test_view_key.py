@@ -4,12 +4,12 @@ import hmac
 
 import pytest
 
-from wraft.cli.unstable.options import hide_secrets
+from wraft.cli.options import hide_secrets
 from wraft.transport.common import InvalidInvitationError, ViewKey
-from wraft.transport.common.unstable import parse_invitation, room_id
+from wraft.transport.common.cluster_key import parse_invitation, room_id
 from wraft.transport.keeper import view_key_of
-from wraft.transport.keeper._frames import room_of
 from wraft.transport.keeper._sealing import signer_of
+from wraft.transport.keeper.frames import room_of
 from wraft.transport.keeper.native import NativePlatform
 
 KEY = "0123456789abcdef" * 2

@@ -2,8 +2,8 @@
 
 import pytest
 
+from wraft.transport.tcp import parse_address
 from wraft.transport.tcp._addresses import Address, OwnAddresses
-from wraft.transport.tcp.unstable import parse_address
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import connected
 from tests.waiting import eventually
 from wraft.transport.common import AddressFailed
-from wraft.transport.common.unstable.framing import MAX_FRAME
+from wraft.transport.common.framing import MAX_FRAME
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 

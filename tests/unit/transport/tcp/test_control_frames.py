@@ -3,12 +3,18 @@
 import msgspec
 import pytest
 
-from wraft.transport.common.unstable.framing import FrameError
-from wraft.transport.tcp._control_frames import Identity, NotAccepted, PeerInfo, Prover, decode_info
+from wraft.transport.common.framing import FrameError
+from wraft.transport.tcp._control_frames import (
+    NotAccepted,
+    PeerIdentity,
+    PeerInfo,
+    Prover,
+    decode_info,
+)
 
 KEY, OTHER_KEY = "0" * 32, "1" * 32
 CLIENT, SERVER, OTHER = b"c" * 32, b"s" * 32, b"o" * 32
-IDENTITY = Identity(member="db1-0a1b2c3d", process="1" * 16, connection="2" * 16)
+IDENTITY = PeerIdentity(member="db1-0a1b2c3d", process="1" * 16, connection="2" * 16)
 
 
 def test_nobody_can_change_it_or_use_it_on_another_connection() -> None:

@@ -10,7 +10,7 @@ from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import KEY, Member, check_messages, connected
 from tests.waiting import eventually
 from wraft.transport.common import AddressFailed
-from wraft.transport.tcp.unstable import TcpClient
+from wraft.transport.tcp.client import TcpClient
 
 pytestmark = pytest.mark.real_clock
 

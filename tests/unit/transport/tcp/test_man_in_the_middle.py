@@ -10,7 +10,7 @@ from tests.unit.transport.tcp.members import KEY
 from tests.waiting import eventually
 from wraft.transport.common import AddressFailed
 from wraft.transport.tcp._certificates import derive_tls
-from wraft.transport.tcp.unstable import NoMemberFound, TcpClient
+from wraft.transport.tcp.client import NoMemberFound, TcpClient
 
 pytestmark = pytest.mark.real_clock
 

@@ -9,11 +9,11 @@ from typing import TypeVar
 from tests.unit.transport.webrtc.simulated_introducer import SimulatedIntroducer, SimulatedSocket
 from tests.unit.transport.webrtc.simulated_network import SimulatedConnection, SimulatedNetwork
 from wraft.transport.common import ConnectionSettings, LossReason, PeerLost, SupersededBy
-from wraft.transport.common.unstable import Callbacks
-from wraft.transport.common.unstable.fencing import IncarnationHistory
+from wraft.transport.common.events import Callbacks
+from wraft.transport.common.fencing import IncarnationHistory
 from wraft.transport.webrtc import IceServer, TransportEvent
 from wraft.transport.webrtc._mesh.mesh import Mesh
-from wraft.transport.webrtc._mesh.peers import Peering
+from wraft.transport.webrtc._mesh.peers import WebRTCSession
 from wraft.transport.webrtc._signalling.frames import SocketOwner
 
 KEY = "0" * 32
@@ -93,7 +93,7 @@ class SimulatedMember:
     def losses(self) -> list[tuple[str, LossReason]]:
         return [(event.peer, event.reason) for event in self.events_of(PeerLost)]
 
-    def peering(self, peer: str) -> Peering:
+    def session(self, peer: str) -> WebRTCSession:
         return self.mesh._table.current[peer]
 
     @property
@@ -163,11 +163,13 @@ class SimulatedMember:
         self.sockets[introducer] = SimulatedSocket(introducer, self, owner)
         return self.sockets[introducer]
 
-    def connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> SimulatedConnection:
+    def connect(
+        self, session: WebRTCSession, ice_servers: Sequence[IceServer]
+    ) -> SimulatedConnection:
         if self.makes_no_connections:
             raise OSError("no connection today")
         self.used_ice_servers = ice_servers
-        return SimulatedConnection(self, peering, self.network)
+        return SimulatedConnection(self, session, self.network)
 
     def wake_at(self, when: float) -> None:
         self._timer += 1
@@ -182,9 +184,10 @@ class SimulatedMember:
 def all_connected(members: Sequence[SimulatedMember]) -> bool:
     """Whether all members are connected, and both ends of each connection have one offer."""
     return all(
-        member.peers == {other.member for other in members if other is not member} for member in members
+        member.peers == {other.member for other in members if other is not member}
+        for member in members
     ) and all(
-        first.peering(two.member).offer == two.peering(first.member).offer
+        first.session(two.member).offer == two.session(first.member).offer
         for first, two in itertools.combinations(members, 2)
     )
 

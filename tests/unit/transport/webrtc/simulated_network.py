@@ -11,7 +11,7 @@ from typing import Protocol
 
 from tests.unit.transport.common.virtual_clock import VirtualClock
 from tests.unit.transport.webrtc.simulated_introducer import SimulatedIntroducer
-from wraft.transport.webrtc._mesh.peers import Peering
+from wraft.transport.webrtc._mesh.peers import WebRTCSession
 from wraft.transport.webrtc._signalling.signals import Candidate
 
 
@@ -57,10 +57,10 @@ _UFRAG = re.compile("a=ice-ufrag:(.+)")
 class SimulatedConnection:
     """A WebRTC connection. Its SDP has its name as ufrag; two that have each other's SDP open."""
 
-    def __init__(self, owner: Owner, peering: Peering, network: SimulatedNetwork) -> None:
+    def __init__(self, owner: Owner, session: WebRTCSession, network: SimulatedNetwork) -> None:
         self.network = network
         self.owner = owner
-        self.peering = peering
+        self.session = session
         self.name = f"connection{next(network.numbers)}"
         self.remote: SimulatedConnection | None = None
         self.is_open = False
@@ -82,7 +82,7 @@ class SimulatedConnection:
     def make_answer(self, sdp: str) -> None:
         self.remote = self._find(sdp)
         if self.remote is None:
-            self.report(lambda: self.peering.on_ended("a malformed offer"))
+            self.report(lambda: self.session.on_ended("a malformed offer"))
             return
         self._describe()
 
@@ -99,13 +99,13 @@ class SimulatedConnection:
 
     def _describe(self) -> None:
         if self.owner.hint is not None:
-            self.peering.hint = self.owner.hint
+            self.session.hint = self.owner.hint
         fingerprint = ":".join(["AB"] * 32)
         sdp = f"a=ice-ufrag:{self.name}\r\na=ice-pwd:x\r\na=fingerprint:sha-256 {fingerprint}\r\n"
         candidate = f"candidate:1 1 udp 1 192.0.2.{self.network.rng.randrange(9)} 9 typ host"
         reports = [
-            lambda: self.peering.on_local_candidate(candidate, "0", 0),
-            lambda: self.peering.on_local_description(sdp),
+            lambda: self.session.on_local_candidate(candidate, "0", 0),
+            lambda: self.session.on_local_description(sdp),
         ]
         self.network.rng.shuffle(reports)  # a candidate can be found before the description
         for report in reports:
@@ -119,7 +119,7 @@ class SimulatedConnection:
         if not (self.is_dead or remote.is_dead):
             self.is_open = remote.is_open = True
             for end in self, remote:
-                end.report(end.peering.on_opened, self.network.rng.uniform(0.0, 0.005))
+                end.report(end.session.on_opened, self.network.rng.uniform(0.0, 0.005))
 
     def transmit(self, frame: bytes) -> bool:
         if self.closed or not self.is_open or self.remote is None:
@@ -135,7 +135,7 @@ class SimulatedConnection:
         if self.owner.frozen:
             self.owner.postpone(lambda: self.arrive(frame))
         elif not self.is_dead:
-            self.peering.receive(frame)
+            self.session.receive(frame)
 
     def buffered(self) -> int:
         return 0
@@ -150,4 +150,4 @@ class SimulatedConnection:
 
     def hang_up(self) -> None:
         if not self.is_dead:
-            self.peering.on_ended("the channel was closed")
+            self.session.on_ended("the channel was closed")

@@ -18,7 +18,10 @@ def make_wheel(folder: Path, name: str, version: str, *requires: str, code: str 
     module = name.replace("-", "_")
     info = f"{module}-{version}.dist-info"
     fields = ["Metadata-Version: 2.1", f"Name: {name}", f"Version: {version}"]
-    fields += ["Provides-Extra: more", *(f"Requires-Dist: {requirement}" for requirement in requires)]
+    fields += [
+        "Provides-Extra: more",
+        *(f"Requires-Dist: {requirement}" for requirement in requires),
+    ]
     files = {
         f"{module}.py": code,
         f"{info}/METADATA": "\n".join(fields),

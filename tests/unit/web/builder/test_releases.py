@@ -133,7 +133,7 @@ class Project:
         self.git("init -b main", "add .", "commit -m edit")
 
     def numbers(self) -> list[int]:
-        return [one.number for one in releases_in(self.releases)]
+        return [release.number for release in releases_in(self.releases)]
 
 
 @pytest.fixture

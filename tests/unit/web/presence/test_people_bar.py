@@ -45,7 +45,10 @@ def test_initials_keep_flags_emojis_and_accents_whole(first: str) -> None:
 async def test_a_click_on_oneself_changes_name_and_colour(html: FakePage, people: Any) -> None:
     html.click("own-person")
     name, *colours = (field.attributes for field in html.tags("input"))
-    assert (name["value"], [colour["checked"] for colour in colours].index(True)) == ("Quiet Otter", 2)
+    assert (name["value"], [colour["checked"] for colour in colours].index(True)) == (
+        "Quiet Otter",
+        2,
+    )
     html.submit(name=" Grace \n", colour="4")
     assert not html.tags("dialog")[0].attributes["modal"]
     html.click("own-person")

@@ -25,7 +25,9 @@ class Disk(NamedTuple):
 
 def disk_of(browser: Browser) -> Disk:
     stored = browser.databases.stored
-    databases = {name: (database.store_name, dict(database.data)) for name, database in stored.items()}
+    databases = {
+        name: (database.store_name, dict(database.data)) for name, database in stored.items()
+    }
     return Disk(dict(browser.area.items), databases)
 
 

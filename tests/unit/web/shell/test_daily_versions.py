@@ -9,8 +9,7 @@ import pytest
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from tests.unit.web.shell.versions import totals
 from tests.waiting import eventually
-from wraft.storage.localstorage import QUOTA, usage
-from wraft.storage.localstorage.unstable import keys_under
+from wraft.storage.localstorage import QUOTA, keys_under, usage
 from wraft.transport.common import new_key
 from wraft.web._shell.model import daily_versions
 from wraft.web._shell.page.urls import parse_fragment

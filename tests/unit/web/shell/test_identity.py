@@ -14,7 +14,7 @@ from tests.unit.web.shell.browser import Add, Browser, CounterApp, Devices
 from wraft.core import Context, Refused, TooLarge, command
 from wraft.core.memory import MemoryNetwork
 from wraft.transport.common import Durability, new_key
-from wraft.transport.common.unstable import parse_invitation
+from wraft.transport.common.cluster_key import parse_invitation
 from wraft.web._shell.model import identity
 from wraft.web._shell.model.identity import Profile, save_profile
 from wraft.web._shell.model.ownership import OWNER_DIGEST, Ownership
@@ -23,7 +23,8 @@ from wraft.web._shell.page.urls import find_owner_secret
 
 def listed(browser: Browser) -> list[str]:
     return sorted(
-        profile.name for profile in browser.session.room.presence.identity.directory.profiles.values()
+        profile.name
+        for profile in browser.session.room.presence.identity.directory.profiles.values()
     )
 
 
@@ -376,7 +377,7 @@ async def test_a_new_link_keeps_the_people_and_revokes_the_other_owners(devices:
     await pick(phone, "Ben")
     for window in unnamed, ben:
         await devices.open(window, ann.key)
-        await window.until(lambda device=one: device.page.screen == "running")  # type: ignore[misc]
+        await window.until(lambda device=window: device.page.screen == "running")  # type: ignore[misc]
     assert not await is_asked(ben)
     after = [before[0], before[1].replace("True", "False"), before[2], before[2]]
     assert [await sender(window) for window in (ann, unnamed, ben, phone)] == after
@@ -408,8 +409,8 @@ async def test_a_keeper_passes_on_names_without_learning_them_and_guests_cannot_
         ann = await add(devices, creates=True)
         await choose_name(ann, "Annabella")
         ann.session.node.admin.take_snapshot()
-        assert ann.session.keeping is not None
-        await ann.session.keeping.keep()
+        assert ann.session.handover is not None
+        await ann.session.handover.keep()
         await choose_name(ann, "Annabella Two")
         person = ann.app.member.me.id
         await devices.close(ann)

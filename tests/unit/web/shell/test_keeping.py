@@ -16,7 +16,7 @@ from tests.waiting import eventually
 from wraft.core import Status
 from wraft.core.memory import MemoryNetwork
 from wraft.transport.common import Kind
-from wraft.transport.common.unstable import kind_of, parse_invitation
+from wraft.transport.common.cluster_key import kind_of, parse_invitation
 from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.web._shell.model import link_rotation, lost_majority
 from wraft.web._shell.model.link_rotation import choose_kind
@@ -49,16 +49,16 @@ async def is_replaced_on_server(browser: Browser, old_key: str, keeper: TappedKe
 
 async def starts_storing(browser: Browser) -> bool:
     """Whether the page gives its data to the keeper, as soon as it leads and is connected."""
-    keeping, node = browser.session.keeping, browser.session.node
-    assert keeping is not None
+    handover, node = browser.session.handover, browser.session.node
+    assert handover is not None
 
     def could(status: Status) -> bool:
         is_current = status.role == "leader" and status.applied_index == status.log.last_index
-        return is_current and keeping.transport.keepers[0].connected
+        return is_current and handover.transport.keepers[0].connected
 
     await browser.until(lambda: could(node.status()))
-    keeping.poll(node.status())
-    return keeping.is_storing(node.status()) or bool(node.status().keepers)
+    handover.poll(node.status())
+    return handover.is_storing(node.status()) or bool(node.status().keepers)
 
 
 @pytest.mark.usefixtures("keeper")
@@ -114,10 +114,10 @@ async def test_the_old_copy_stays_until_the_keeper_has_the_new_one(
     with monkeypatch.context() as patch:
         patch.setattr(link_rotation, "_TIMEOUT", 0)
         await devices.restarts(ann)
-    keeping = ann.session.keeping
-    assert keeping is not None
+    handover = ann.session.handover
+    assert handover is not None
     await ann.until(
-        lambda: bool(keeping.transport.keepers[0].error or ann.app.member.status.keepers)
+        lambda: bool(handover.transport.keepers[0].error or ann.app.member.status.keepers)
     )
     (old,) = await look_at(NativeKeeperTransport(devices.key, keeper.url))
     assert old.keeper_id is not None
@@ -356,5 +356,5 @@ async def test_a_link_that_was_replaced_is_not_stored_at_the_server(
     await keeper.start()
     await devices.reload(ann)
     assert not await starts_storing(ann)
-    assert ann.session.keeping is not None
-    assert ann.session.keeping.error is None
+    assert ann.session.handover is not None
+    assert ann.session.handover.error is None

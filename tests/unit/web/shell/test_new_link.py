@@ -20,7 +20,7 @@ from wraft.core.host import MAX_METADATA_BYTES
 from wraft.core.memory import MemoryNetwork
 from wraft.storage import localstorage
 from wraft.transport.common import Durability, Kind, cluster_name, new_key
-from wraft.transport.common.unstable import durability_of
+from wraft.transport.common.cluster_key import durability_of
 from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.web._shell.model import lost_majority
 from wraft.web._shell.model.link_rotation import EARLIER, LinkRotation, _mask, _secret_of
@@ -273,8 +273,8 @@ async def test_the_keeper_follows_also_if_it_is_away_at_first(
     try:
         devices.use_keeper(keeper.url)
         (ann,) = await meet(devices, 1)
-        assert ann.session.keeping is not None
-        await ann.session.keeping.keep()
+        assert ann.session.handover is not None
+        await ann.session.handover.keep()
         make_link(ann)
         await ann.until(devices.tasks[ann].done)
         await keeper.stop()

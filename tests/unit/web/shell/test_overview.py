@@ -14,7 +14,7 @@ from tests.unit.web.shell.browser import Browser
 from wraft.core._state_machine.timeline import Contents, Timeline
 from wraft.core.errors import StorageInUse
 from wraft.transport.common import Durability, Kind, new_key
-from wraft.transport.common.unstable import durability_of, kind_of
+from wraft.transport.common.cluster_key import durability_of, kind_of
 from wraft.web._shell.storage.cluster_store import ClusterStore
 from wraft.web._shell.storage.data_file import encode_file
 from wraft.web._shell.ui import overview

@@ -16,7 +16,7 @@ from tests.waiting import eventually
 from wraft.core.errors import StorageInUse
 from wraft.core.memory import MemoryNetwork
 from wraft.transport.common import Durability, new_key
-from wraft.transport.common.unstable import parse_invitation
+from wraft.transport.common.cluster_key import parse_invitation
 from wraft.web._shell.session.presenter import Presenter
 
 

@@ -15,7 +15,7 @@ from wraft.core._types import CONFIGURATION, Entry, Release
 from wraft.transport.common import ViewKey
 from wraft.transport.keeper import SourceStatus
 from wraft.transport.keeper.native import NativePlatform
-from wraft.web._shell.session import viewing
+from wraft.web._shell.session import viewer_session
 from wraft.web._shell.ui import overview
 
 
@@ -42,20 +42,22 @@ class Screen:
     def open(self) -> None:
         self.browser.open()
         key, area = ViewKey(bytes(16), bytes(32)), self.browser.area
-        self.viewing = viewing.Viewing(self.browser.page, self.browser.app, key, "/", lambda: area)
+        self.viewer_session = viewer_session.ViewerSession(
+            self.browser.page, self.browser.app, key, "/", lambda: area
+        )
 
     def text(self, name: str) -> str:
-        self.viewing.poll()
+        self.viewer_session.poll()
         self.browser.page.flush()
         return self.browser.page.text(name)
 
     @property
     def error(self) -> str:
-        self.viewing.poll()
+        self.viewer_session.poll()
         return str(self.browser.page.screens.showError.call_args.args[0])
 
     def total(self) -> int:
-        self.viewing.poll()
+        self.viewer_session.poll()
         self.browser.page.flush()
         return int(self.browser.app.root.textContent.split()[1])
 
@@ -63,14 +65,14 @@ class Screen:
 @pytest.fixture
 async def screen(monkeypatch: pytest.MonkeyPatch) -> Screen:
     screen = Screen()
-    monkeypatch.setattr(viewing, "follow", screen.keepers)
-    await screen.viewing.run(["wss://example.org/keeper/v1"], NativePlatform(), None)
+    monkeypatch.setattr(viewer_session, "follow", screen.keepers)
+    await screen.viewer_session.run(["wss://example.org/keeper/v1"], NativePlatform(), None)
     return screen
 
 
 async def test_a_site_without_keepers_says_that_the_link_cannot_work() -> None:
     screen = Screen()
-    await screen.viewing.run([], NativePlatform(), None)
+    await screen.viewer_session.run([], NativePlatform(), None)
     assert "A view-only link needs a server" in screen.error
     assert screen.browser.page.screen == "error"
 
@@ -109,7 +111,7 @@ async def test_it_opens_offline_until_the_link_is_replaced(screen: Screen) -> No
     screen.keepers.has(5)
     assert screen.total() == 5
     screen.open()
-    await screen.viewing.run(["wss://example.org/keeper/v1"], NativePlatform(), None)
+    await screen.viewer_session.run(["wss://example.org/keeper/v1"], NativePlatform(), None)
     screen.keepers.report(SourceStatus(error="No answer."))
     assert (screen.total(), screen.text("view-state")) == (5, "It may be out of date. No answer.")
     screen.keepers.has(6)
@@ -149,7 +151,7 @@ async def test_the_overview_opens_and_deletes_a_viewed_list(
     assert "View only" in row
     page = screen.browser.page
     page.click("continue")
-    assert page.window.location.hash == f"#{screen.viewing.key}/"
+    assert page.window.location.hash == f"#{screen.viewer_session.key}/"
     for name in "delete", "confirm":
         page.click(name)
         await page.finish()

@@ -39,7 +39,9 @@ def log_panel(members: Members, *more: h.Child) -> h.Element:
     lowest = max(status.log.first_index, min([status.commit_index, *filter(None, matches)]))
     newest = range(max(last - _span(last - lowest) + 1, 1), last + 1)
     whole = range(min(max(status.log.snapshot_index, 1), status.log.first_index), last + 1)
-    positions = (_position(members, member, newest) for member in members.ids if member != status.node_id)
+    positions = (
+        _position(members, member, newest) for member in members.ids if member != status.node_id
+    )
     return panel(
         "log",
         "Replicated log",

@@ -32,7 +32,9 @@ class Members(NamedTuple):
         reports = self.reports
         known = {status.node_id, *status.voters, *status.configuration.outgoing, *status.learners}
         known.update(status.connected)
-        return sorted(known, key=lambda member: (reports[member].host if member in reports else "~", member))
+        return sorted(
+            known, key=lambda member: (reports[member].host if member in reports else "~", member)
+        )
 
     def name(self, member: str) -> str:
         """Return the host name of a member's window, with its short id if that is ambiguous."""

@@ -122,4 +122,6 @@ _ORDER: Final = (Role.LEADER, Role.CANDIDATE, Role.PRE_CANDIDATE, Role.FOLLOWER)
 def _find_first(world: World) -> NodeId:
     """Return the leader of the newest term, or else the member closest to becoming it."""
     running = world.running()
-    return min(running, key=lambda member: (_ORDER.index(running[member].role), -running[member].term))
+    return min(
+        running, key=lambda member: (_ORDER.index(running[member].role), -running[member].term)
+    )

@@ -40,7 +40,9 @@ class Timed(Struct, frozen=True):
 
 def write_actions(actions: list[Timed]) -> str:
     """Write actions as a part of a URL, such as "12000stop1.30000start1"."""
-    return ".".join(f"{action.tick}{action.action.kind}{action.action.target}" for action in actions)
+    return ".".join(
+        f"{action.tick}{action.action.kind}{action.action.target}" for action in actions
+    )
 
 
 def read_actions(text: str) -> list[Timed]:

@@ -1,6 +1,6 @@
-"""A member of a scripted cluster, which does nothing but execute the output of its ``Raft``.
+"""A member of a scripted cluster, which does nothing but execute the output of its `Raft`.
 
-``driver.Driver`` does the same for real members, adding encoding, sessions and a ``State``. Here
+`driver.Driver` does the same for real members, adding encoding, sessions and a `State`. Here
 the caller decides when a write becomes durable. The scripts in tests/scenarios also use this class.
 """
 
@@ -31,7 +31,7 @@ from wraft.core.interfaces import Journal
 
 
 class ScriptedMember:
-    """A member across all its restarts. ``raft`` is None while it is stopped."""
+    """A member across all its restarts. `raft` is None while it is stopped."""
 
     def __init__(
         self, node_id: NodeId, send: Callable[[NodeId, tuple[NodeId, ...], Message], None]
@@ -39,7 +39,7 @@ class ScriptedMember:
         self.node_id = node_id
         self.journal = ScriptedJournal(node_id)
         self.slow = False
-        """Writes become durable only by ``persist``."""
+        """Writes become durable only by `persist`."""
         self.raft: Raft | None = None
         self.deadline = inf
         self.applied: list[bytes] = []
@@ -100,7 +100,7 @@ class ScriptedMember:
                 batches.append((self._complete_writes(),))
 
     def persist(self, now: float, count: int | None = None) -> None:
-        """Make all pending writes durable, or the oldest ``count`` of them."""
+        """Make all pending writes durable, or the oldest `count` of them."""
         if self._pending:
             self.step(now, self._complete_writes(count))
 

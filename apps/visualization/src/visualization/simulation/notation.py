@@ -49,7 +49,7 @@ def configuration(of: Configuration) -> str:
 
 
 def entry(one: Entry) -> str:
-    """Format an entry as ``index/term`` with its content."""
+    """Format an entry as `index/term` with its content."""
     place = f"{one.index}/{one.term}"
     if one.kind == NOOP:
         return f"{place} no-op"

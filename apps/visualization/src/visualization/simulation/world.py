@@ -154,7 +154,9 @@ class World:
 
     def next_time(self) -> float:
         """Return when something happens next, if nobody does anything."""
-        return min(self.network.next_time(), *(member.deadline for member in self._members.values()))
+        return min(
+            self.network.next_time(), *(member.deadline for member in self._members.values())
+        )
 
     def run(self, until: float) -> Event | None:
         """Let time pass up to the next event, or to `until` if there is none before."""

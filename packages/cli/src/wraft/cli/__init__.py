@@ -11,7 +11,7 @@ from typing import Any, Final
 
 import click
 
-from wraft.cli.unstable.options import CLIENT_TOKEN, hide_secrets, how_to_install
+from wraft.cli.options import CLIENT_TOKEN, hide_secrets, how_to_install
 
 
 class Lazy(click.Command):
@@ -79,7 +79,7 @@ GROUPS: Final = {
     "web": {
         "web": Lazy("web._tools.cli:web", "create, serve and build a browser app"),
         "introducer": Lazy(
-            "introducer._cli:introducer", "run the server through which members find each other"
+            "introducer.cli:introducer", "run the server through which members find each other"
         ),
         "keeper": Lazy("keeper._cli:keeper", "list or delete the copies that a keeper stores"),
     },
@@ -96,7 +96,9 @@ class _Root(click.Group):
     def format_commands(self, _ctx: click.Context, formatter: click.HelpFormatter) -> None:
         for heading, group in GROUPS.items():
             with formatter.section(heading):
-                formatter.write_dl([(name, command.short_help or "") for name, command in group.items()])
+                formatter.write_dl(
+                    [(name, command.short_help or "") for name, command in group.items()]
+                )
 
 
 @click.group(cls=_Root, commands=COMMANDS, context_settings={"help_option_names": ["-h", "--help"]})

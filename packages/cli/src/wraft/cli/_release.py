@@ -6,7 +6,7 @@ from pkgutil import resolve_name
 
 import click
 
-from wraft.cli.unstable.options import Command, how_to_install, option
+from wraft.cli.options import Command, how_to_install, option
 
 
 @click.command(cls=Command)

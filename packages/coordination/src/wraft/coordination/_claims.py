@@ -191,6 +191,7 @@ class Lock(Claim):
         """
         key = id(self._connection), self.name
         holder, held = self._thread or asyncio.current_task(), _LATEST_LOCKS.get(key)
+        # `held` is another instance of this class.
         is_own = held is not None and held.is_held and held._holder is holder  # noqa: SLF001
         if is_own and self._wait and held is not self:
             raise InvalidUse(

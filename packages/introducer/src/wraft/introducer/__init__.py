@@ -8,8 +8,18 @@ Run it with `wraft introducer`, or from Python with `serve`. See docs/reference/
 the protocol.
 """
 
+from wraft.introducer._handshake import KEEPER_PATH, parse_keeper_host, parse_origin
 from wraft.introducer._ice_servers import IceServers
 from wraft.introducer._limits import Limits
 from wraft.introducer._websocket_server import KeeperError, Server, serve
 
-__all__ = ["IceServers", "KeeperError", "Limits", "Server", "serve"]
+__all__ = [
+    "KEEPER_PATH",
+    "IceServers",
+    "KeeperError",
+    "Limits",
+    "Server",
+    "parse_keeper_host",
+    "parse_origin",
+    "serve",
+]

@@ -7,7 +7,7 @@ from msgspec import Struct
 
 from wraft.introducer._frames import Closing, RejectionError, encode
 from wraft.introducer._limits import AddressUse, Limits, TokenBucket
-from wraft.transport.common.unstable.signalling import Rejection
+from wraft.transport.common.signalling import Rejection
 
 
 def _encode_refusal(refusal: RejectionError) -> bytes:

@@ -1,6 +1,6 @@
 """Version 1 of the protocol: JSON frames, rejections and close codes.
 
-See docs/reference/introducer.md for the tables, and `wraft.transport.common.unstable.signalling`
+See docs/reference/introducer.md for the tables, and `wraft.transport.common.signalling`
 for the frames that members decode.
 """
 
@@ -14,8 +14,9 @@ import msgspec
 from msgspec import Raw, Struct
 
 from wraft.transport.common import JsonDecoder
-from wraft.transport.common.unstable import Count, is_member_id, is_too_deep
-from wraft.transport.common.unstable.signalling import PROTOCOL, ServerFrame
+from wraft.transport.common.decoding import JsonCount, is_too_deep
+from wraft.transport.common.node_id import is_node_id
+from wraft.transport.common.signalling import PROTOCOL, ServerFrame
 
 MAX_BODY_DEPTH = 16
 """How deep objects and arrays may be nested in a signal. Otherwise a member could send another one
@@ -28,7 +29,7 @@ ROOM_PATTERN = re.compile(r"[0-9a-f]{64}")
 
 
 @unique
-class Code(StrEnum):
+class RejectionCode(StrEnum):
     """The `code` of a `refused` frame."""
 
     BAD_FRAME = "bad_frame"
@@ -47,21 +48,21 @@ class Code(StrEnum):
     UNKNOWN_PEER = "unknown_peer"
 
 
-CLOSE_CODES: Mapping[Code, int] = MappingProxyType(
+CLOSE_CODES: Mapping[RejectionCode, int] = MappingProxyType(
     {
-        Code.BAD_FRAME: 4000,
-        Code.BAD_PROTOCOL: 4001,
-        Code.BAD_ROOM: 4002,
-        Code.BAD_MEMBER: 4003,
-        Code.NOT_JOINED: 4004,
-        Code.ALREADY_JOINED: 4005,
-        Code.ROOM_FULL: 4006,
-        Code.TOO_LARGE: 4008,
-        Code.TOO_FAST: 4009,
-        Code.REPLACED: 4010,
-        Code.SLOW_READER: 4011,
-        Code.TOO_MANY_CONNECTIONS: 4012,
-        Code.BAD_TOKEN: 4014,
+        RejectionCode.BAD_FRAME: 4000,
+        RejectionCode.BAD_PROTOCOL: 4001,
+        RejectionCode.BAD_ROOM: 4002,
+        RejectionCode.BAD_MEMBER: 4003,
+        RejectionCode.NOT_JOINED: 4004,
+        RejectionCode.ALREADY_JOINED: 4005,
+        RejectionCode.ROOM_FULL: 4006,
+        RejectionCode.TOO_LARGE: 4008,
+        RejectionCode.TOO_FAST: 4009,
+        RejectionCode.REPLACED: 4010,
+        RejectionCode.SLOW_READER: 4011,
+        RejectionCode.TOO_MANY_CONNECTIONS: 4012,
+        RejectionCode.BAD_TOKEN: 4014,
     }
 )
 """The WebSocket close codes of fatal rejections. Other rejections leave the connection open."""
@@ -87,7 +88,7 @@ class RejectionError(Exception):
     :param message: says what is wrong and what to do, for a user or the client's developer
     """
 
-    def __init__(self, code: Code, message: str) -> None:
+    def __init__(self, code: RejectionCode, message: str) -> None:
         super().__init__(message)
         self.code = code
         self.message = message
@@ -105,7 +106,7 @@ class RejectionError(Exception):
 class Join(Struct, frozen=True, forbid_unknown_fields=True, tag_field="type", tag="join"):
     """The first frame of a client: joins a room as a member."""
 
-    protocol: Count
+    protocol: JsonCount
     room: str
     member: str
 
@@ -169,16 +170,16 @@ def _check_join(frame: Join) -> None:
         raise _bad_protocol()
     if ROOM_PATTERN.fullmatch(frame.room) is None:
         raise RejectionError(
-            Code.BAD_ROOM,
+            RejectionCode.BAD_ROOM,
             "The room must have 64 lower-case hexadecimal digits: a hash of the cluster key.",
         )
     _check_member(frame.member)
 
 
 def _check_member(member: str) -> None:
-    if not is_member_id(member):
+    if not is_node_id(member):
         raise RejectionError(
-            Code.BAD_MEMBER,
+            RejectionCode.BAD_MEMBER,
             "A member id must have 16 lower-case hexadecimal digits, or a name, '-' and 8 of them.",
         )
 
@@ -203,7 +204,7 @@ def _check_version(data: bytes) -> None:
 
 def _bad_protocol() -> RejectionError:
     return RejectionError(
-        Code.BAD_PROTOCOL,
+        RejectionCode.BAD_PROTOCOL,
         f"The introducer speaks version {PROTOCOL} of the protocol, but this device speaks a"
         " different one. Reload the page, or use an introducer of the same version.",
     )
@@ -211,4 +212,4 @@ def _bad_protocol() -> RejectionError:
 
 def _bad_frame(error: str) -> RejectionError:
     # The text of msgspec can quote a name from the frame, of any length.
-    return RejectionError(Code.BAD_FRAME, f"The frame is invalid: {error[:120]}.")
+    return RejectionError(RejectionCode.BAD_FRAME, f"The frame is invalid: {error[:120]}.")

@@ -12,7 +12,7 @@ from websockets.datastructures import Headers
 from websockets.http11 import Request, Response
 
 from wraft.introducer._client_address import HEADER, ClientAddresses
-from wraft.introducer._frames import Code, RejectionError
+from wraft.introducer._frames import RejectionCode, RejectionError
 from wraft.introducer._room_rules import Introducer
 from wraft.introducer._settings import Download, Settings
 
@@ -147,7 +147,7 @@ class Handshake:
                 {} if settings.is_local else {"Access-Control-Allow-Origin": "*"}
             )
             return response
-        if path == KEEPER_PATH and settings.keeping is None:
+        if path == KEEPER_PATH and settings.keeper is None:
             return self._reject(
                 http.HTTPStatus.NOT_FOUND,
                 "This introducer has no keeper. Its operator can start one with --keep.\n",
@@ -166,7 +166,9 @@ class Handshake:
         if path == KEEPER_PATH:  # its token comes in the first frame
             return Visitor(address, wants_keeper=True)
         error = self.check_token(token_of(request.path))
-        return Visitor(address, None if error is None else RejectionError(Code.BAD_TOKEN, error))
+        return Visitor(
+            address, None if error is None else RejectionError(RejectionCode.BAD_TOKEN, error)
+        )
 
     def _warn_of_unknown_proxy(self) -> None:
         """Warn about an unconfigured proxy, but only once, because anyone can trigger this."""
@@ -197,7 +199,7 @@ class Handshake:
             # request knows them. A page cannot set these headers for a WebSocket.
             headers = request.headers
             hosts = [*headers.get_all("Host"), *headers.get_all("X-Forwarded-Host")]
-            if wants_keeper and settings.keeping and not settings.keeping.hosts:
+            if wants_keeper and settings.keeper and not settings.keeper.hosts:
                 # Another site can point its own name at this machine.
                 hosts = list(filter(_LOCAL_HOST.fullmatch, hosts))
             allowed.update(f"{scheme}://{host}" for scheme in _DEFAULT_PORTS for host in hosts)

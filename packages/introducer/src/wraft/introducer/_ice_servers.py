@@ -12,7 +12,7 @@ import hmac
 
 from msgspec import Struct
 
-from wraft.transport.common.unstable import IceServer, ice_url_kind
+from wraft.transport.common.settings import IceServer, ice_url_kind
 
 TURN_SECONDS = 3600.0
 """Seconds until credentials expire. Members get new ones after half of that."""

@@ -179,5 +179,7 @@ class AddressLimits:
             address: use
             for address, use in self._uses.items()
             if use.connections
-            or not all(bucket.is_full(now) for bucket in (use.attempts, use.frames, use.keeper_frames))
+            or not all(
+                bucket.is_full(now) for bucket in (use.attempts, use.frames, use.keeper_frames)
+            )
         }

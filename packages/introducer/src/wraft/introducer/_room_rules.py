@@ -20,10 +20,10 @@ from wraft.introducer._frames import (
     LEFT,
     UNANSWERED,
     Closing,
-    Code,
     Join,
     LeftReason,
     Ping,
+    RejectionCode,
     RejectionError,
     Signal,
     decode,
@@ -37,8 +37,8 @@ from wraft.introducer._limits import (
     token_cost,
 )
 from wraft.introducer._metrics import Counts, Metrics
-from wraft.transport.common.unstable import IceServer
-from wraft.transport.common.unstable.signalling import (
+from wraft.transport.common.settings import IceServer
+from wraft.transport.common.signalling import (
     Joined,
     Left,
     NewIceServers,
@@ -155,7 +155,7 @@ class Introducer:
             self._refuse(
                 connection,
                 RejectionError(
-                    Code.NOT_JOINED,
+                    RejectionCode.NOT_JOINED,
                     f"No join frame arrived within {self._limits.join_seconds:g} seconds.",
                 ),
             )
@@ -198,7 +198,7 @@ class Introducer:
     def _handle(self, connection: ClientSocket, data: str | bytes, now: float) -> None:
         if isinstance(data, bytes):
             raise RejectionError(
-                Code.BAD_FRAME, "The frame is binary, but must be a text frame with JSON."
+                RejectionCode.BAD_FRAME, "The frame is binary, but must be a text frame with JSON."
             )
         encoded = data.encode("utf-8", "surrogatepass")
         self._charge(connection, len(encoded), now)
@@ -206,7 +206,7 @@ class Introducer:
         if isinstance(frame, Join):
             self._on_join(connection, frame, now)
         elif connection.room is None or connection.member is None:
-            raise RejectionError(Code.NOT_JOINED, "The first frame must be a join.")
+            raise RejectionError(RejectionCode.NOT_JOINED, "The first frame must be a join.")
         elif isinstance(frame, Signal):
             room = self._rooms[connection.room]
             self._charge_room(room, token_cost(len(encoded)), now)
@@ -219,7 +219,7 @@ class Introducer:
     def _on_join(self, connection: ClientSocket, join: Join, now: float) -> None:
         if connection.room is not None:
             raise RejectionError(
-                Code.ALREADY_JOINED,
+                RejectionCode.ALREADY_JOINED,
                 "This connection has already joined a room. Each room and member needs its own"
                 " connection.",
             )
@@ -251,15 +251,15 @@ class Introducer:
         """
         if new.number < old.number:
             # The client has given up this connection, but its join was delayed.
-            raise RejectionError(Code.REPLACED, _REPLACED)
-        self._refuse(old, RejectionError(Code.REPLACED, _REPLACED), reason="replaced")
+            raise RejectionError(RejectionCode.REPLACED, _REPLACED)
+        self._refuse(old, RejectionError(RejectionCode.REPLACED, _REPLACED), reason="replaced")
         self._report_departures()  # before `joined`, so that the others never see the member twice
 
     def _on_signal(self, room: RoomMembers, sender: str, signal: Signal) -> None:
         receiver = room.get(signal.to)
         if receiver is None or signal.to == sender:
             raise RejectionError(
-                Code.UNKNOWN_PEER, f"There is no other member {signal.to} in this room."
+                RejectionCode.UNKNOWN_PEER, f"There is no other member {signal.to} in this room."
             )
         frame = encode(RelayedSignal(sender, signal.body))
         self.metrics.signals += 1
@@ -279,16 +279,18 @@ class Introducer:
             full = f"The introducer has reached its limit of {limits.connections} connections"
             excess = connections.find_excess(use)
             if excess is None:
-                raise RejectionError(Code.TOO_MANY_CONNECTIONS, f"{full}. Try again in a minute.")
+                raise RejectionError(
+                    RejectionCode.TOO_MANY_CONNECTIONS, f"{full}. Try again in a minute."
+                )
             connections.remove(excess)
             message = (
                 f"{full}, and your network has most of them. Close other windows, or try again in a"
                 " minute."
             )
-            self._refuse(excess, RejectionError(Code.TOO_MANY_CONNECTIONS, message))
+            self._refuse(excess, RejectionError(RejectionCode.TOO_MANY_CONNECTIONS, message))
         if use is not None and use.connections >= limits.address_connections:
             raise RejectionError(
-                Code.TOO_MANY_CONNECTIONS,
+                RejectionCode.TOO_MANY_CONNECTIONS,
                 f"Your network has reached its limit of {limits.address_connections} connections to"
                 " the introducer. Close other windows, or try again in a minute.",
             )
@@ -298,7 +300,7 @@ class Introducer:
         limits = self._limits
         if len(room) >= limits.room_members:
             raise RejectionError(
-                Code.ROOM_FULL,
+                RejectionCode.ROOM_FULL,
                 f"The room has reached its limit of {limits.room_members} members. Close one of its"
                 " windows and try again, or start another cluster.",
             )
@@ -310,7 +312,7 @@ class Introducer:
         cost = token_cost(size)
         if size > limits.message_bytes:
             raise RejectionError(
-                Code.TOO_LARGE,
+                RejectionCode.TOO_LARGE,
                 f"The frame has {size} bytes, but at most {limits.message_bytes} are allowed.",
             )
         if not connection.bucket.take(cost, now):
@@ -331,7 +333,8 @@ class Introducer:
             self._refuse(
                 connection,
                 RejectionError(
-                    Code.SLOW_READER, "The send queue is full because the client reads too slowly."
+                    RejectionCode.SLOW_READER,
+                    "The send queue is full because the client reads too slowly.",
                 ),
             )
 
@@ -389,5 +392,6 @@ class Introducer:
 
 def _too_fast(who: str, rate: float) -> RejectionError:
     return RejectionError(
-        Code.TOO_FAST, f"{who} sent more than {rate:g} frames or KiB per second for too long."
+        RejectionCode.TOO_FAST,
+        f"{who} sent more than {rate:g} frames or KiB per second for too long.",
     )

@@ -14,7 +14,7 @@ Download = AsyncGenerator[bytes, None]
 Site = Callable[[Request], Download]
 
 
-class Keeping(Struct, frozen=True, kw_only=True):
+class KeeperSettings(Struct, frozen=True, kw_only=True):
     """The settings of the keeper. See `wraft.keeper.Limits` for its limits."""
 
     location: str
@@ -40,7 +40,7 @@ class Settings(Struct, frozen=True, kw_only=True):
     token_secret: str = ""
     metrics_address: tuple[str, int] | None = None
     log_clients: bool = False
-    keeping: Keeping | None = None
+    keeper: KeeperSettings | None = None
     site: Site | None = None
     is_local: bool = False
 

@@ -30,7 +30,7 @@ from wraft.introducer._ice_servers import IceServers
 from wraft.introducer._limits import Limits
 from wraft.introducer._metrics import CONTENT_TYPE, KEEPER_METRICS, Counts, Metrics, prometheus_text
 from wraft.introducer._room_rules import Introducer
-from wraft.introducer._settings import Keeping, Settings, Site
+from wraft.introducer._settings import KeeperSettings, Settings, Site
 
 if TYPE_CHECKING:
     from wraft.keeper import KeeperServer
@@ -54,9 +54,15 @@ class KeeperError(Exception):
 
 @contextlib.asynccontextmanager
 async def _run_keeper(
-    keeping: Keeping, limits: Limits, handshake: Handshake, is_own_host: Callable[[str], bool]
+    keeper_settings: KeeperSettings,
+    limits: Limits,
+    handshake: Handshake,
+    is_own_host: Callable[[str], bool],
 ) -> "AsyncIterator[KeeperServer]":
-    """:raises KeeperError: it cannot start"""
+    """Run the keeper during the block.
+
+    :raises KeeperError: it cannot start
+    """
     try:
         import wraft.keeper as package  # noqa: PLC0415  an extra
     except ImportError as error:
@@ -65,17 +71,20 @@ async def _run_keeper(
             'pip install "./packages/introducer[keeper]"'
         ) from error
     quotas = package.Limits(
-        copy_bytes=keeping.copy_bytes,
-        total_bytes=keeping.total_bytes,
-        address_copies=keeping.address_copies,
-        address_percent=keeping.address_percent,
-        days=keeping.days,
-        room_viewers=keeping.room_viewers,
+        copy_bytes=keeper_settings.copy_bytes,
+        total_bytes=keeper_settings.total_bytes,
+        address_copies=keeper_settings.address_copies,
+        address_percent=keeper_settings.address_percent,
+        days=keeper_settings.days,
+        room_viewers=keeper_settings.room_viewers,
         room_members=limits.room_members,
     )
     try:
         async with package.KeeperServer(
-            keeping.location, quotas, is_own_host=is_own_host, check_token=handshake.check_token
+            keeper_settings.location,
+            quotas,
+            is_own_host=is_own_host,
+            check_token=handshake.check_token,
         ) as keeper:
             yield keeper
     except package.DatabaseError as error:
@@ -135,18 +144,18 @@ class Server:
 
     async def __aenter__(self) -> Self:
         settings = self._settings
-        keeping = self._settings.keeping
+        keeper_settings = self._settings.keeper
         is_exposed = self._address[0] not in _LOOPBACK
-        if keeping and not keeping.hosts and is_exposed and not settings.is_local:
+        if keeper_settings and not keeper_settings.hosts and is_exposed and not settings.is_local:
             raise KeeperError(
                 "a keeper that other machines can reach must know its host name, or another"
                 " keeper could impersonate its members. Add --keep-host NAME for"
                 " wss://NAME/keeper/v1, or --keep-host NAME:PORT for a port other than 443"
             )
         async with contextlib.AsyncExitStack() as exits:
-            if keeping is not None:
+            if keeper_settings is not None:
                 keeper = _run_keeper(
-                    keeping, settings.limits, self._handshake, self._is_keeper_host
+                    keeper_settings, settings.limits, self._handshake, self._is_keeper_host
                 )
                 self._keeper = await exits.enter_async_context(keeper)
             if settings.metrics_address is not None:
@@ -167,8 +176,8 @@ class Server:
         await self._exits.aclose()
 
     def _is_keeper_host(self, host: str) -> bool:
-        if self._settings.keeping and self._settings.keeping.hosts:
-            return host in self._settings.keeping.hosts
+        if self._settings.keeper and self._settings.keeper.hosts:
+            return host in self._settings.keeper.hosts
         name, _, port = host.rpartition(":")
         is_local = name in _LOOPBACK or name.endswith(".localhost")
         sockets = self._listener.sockets if self._listener else ()
@@ -272,7 +281,7 @@ def serve(
         token_secret=token_secret,
         metrics_address=metrics_address,
         log_clients=log_clients,
-        keeping=Keeping(location=keep, hosts=hosts) if keep else None,
+        keeper=KeeperSettings(location=keep, hosts=hosts) if keep else None,
         site=site,
         is_local=is_local,
     )

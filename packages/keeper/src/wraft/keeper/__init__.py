@@ -1,7 +1,7 @@
 """The keeper server, which votes for any number of clusters and stores their encrypted logs.
 
 `wraft introducer --keep DIR` runs it and provides its WebSockets. Its Raft rules are in
-`wraft.core._keeper`, and its protocol is in `wraft.transport.keeper._frames`.
+`wraft.core._keeper`, and its protocol is in `wraft.transport.keeper.frames`.
 """
 
 from wraft.keeper._database import DatabaseError

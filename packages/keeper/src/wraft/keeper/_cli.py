@@ -11,7 +11,7 @@ from wraft.keeper._database import Database, DatabaseError
 from wraft.keeper._group_commit import open_database
 from wraft.keeper._sqlite import FILE_NAME
 from wraft.keeper._stored_copy import COPY_BYTES, Limits, Transaction, choose_part
-from wraft.transport.keeper.unstable import keeper_id_of
+from wraft.transport.keeper.frames import keeper_id_of
 
 
 class _Group(click.Group):

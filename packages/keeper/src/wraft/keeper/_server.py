@@ -32,7 +32,8 @@ from wraft.core.errors import MalformedMessage, UnsupportedVersion
 from wraft.keeper._group_commit import SECONDS_IN_DAY, GroupCommit, Job
 from wraft.keeper._stored_copy import ROW_BYTES, Limits, RejectionError, StoredCopy, Transaction
 from wraft.keeper._viewers import ViewerConnection, Viewers
-from wraft.transport.keeper.unstable import encode_frame, frames
+from wraft.transport.keeper import frames
+from wraft.transport.keeper.frames import encode_frame
 
 logger = logging.getLogger("wraft.keeper")
 
@@ -435,7 +436,9 @@ class KeeperServer:
         room.keeper_id = outcome.keeper_id
         room.is_closed = outcome.is_closed
         room.term = outcome.term
-        receivers = [member for member in room.members.values() if member.is_greeted] if is_other else []
+        receivers = (
+            [member for member in room.members.values() if member.is_greeted] if is_other else []
+        )
         if asker is not None and not asker.is_closed and asker not in receivers:
             receivers.append(asker)
         if not receivers:

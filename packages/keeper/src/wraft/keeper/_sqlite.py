@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from wraft.keeper._database import DatabaseDamagedError, DatabaseError, prepare_tables
-from wraft.storage.sqlite.unstable import DamageFound, check_log, inode
+from wraft.storage.sqlite.integrity import DamageFound, check_log, inode
 
 FILE_NAME: Final = "keeper.sqlite3"
 

@@ -30,7 +30,7 @@ from wraft.core._keeper import Keeper, KeeperReply, KeeperRequest, KeeperState
 from wraft.core._types import COMMAND, Entry, Index, Term
 from wraft.core._wire.messages import Header, InstallSnapshot, SnapshotReply
 from wraft.keeper._database import Database, DatabaseError
-from wraft.transport.keeper.unstable import SEAL_BYTES, keeper_id_of
+from wraft.transport.keeper.frames import SEAL_BYTES, keeper_id_of
 
 logger = logging.getLogger("wraft.keeper")
 
@@ -313,7 +313,11 @@ class StoredCopy:
         state = self.state
         index = max(state.damaged_upto, state.incoming.index if state.incoming else 0)
         is_damaged = state.damaged_upto > state.base_index
-        return SnapshotReply(term=state.term, digest=b"", offset=index, probe=0) if is_damaged else None
+        return (
+            SnapshotReply(term=state.term, digest=b"", offset=index, probe=0)
+            if is_damaged
+            else None
+        )
 
     def _mark_damaged(self) -> RejectionError:
         state = self.state
@@ -348,7 +352,9 @@ class StoredCopy:
             self.used_bytes, self.incoming_bytes = used, incoming
             if isinstance(request, InstallSnapshot) and self._can_decline(request):
                 # Otherwise the leader would resend this snapshot forever, and never a smaller one.
-                return SnapshotReply(term=state.term, digest=request.digest, offset=request.size, probe=0)
+                return SnapshotReply(
+                    term=state.term, digest=request.digest, offset=request.size, probe=0
+                )
             raise
         if self.state.incoming is None:  # It may just have become the snapshot.
             self.used_bytes, self.incoming_bytes = self.used_bytes + self.incoming_bytes, 0

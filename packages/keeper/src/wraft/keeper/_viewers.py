@@ -20,7 +20,8 @@ from wraft.core._wire.codec import encode_header, encode_message
 from wraft.core._wire.messages import NO_HEADER, FetchLog
 from wraft.keeper._group_commit import GroupCommit, Job
 from wraft.keeper._stored_copy import Limits, RejectionError, StoredCopy
-from wraft.transport.keeper.unstable import encode_frame, frames
+from wraft.transport.keeper import frames
+from wraft.transport.keeper.frames import encode_frame
 
 T = TypeVar("T")
 
@@ -72,7 +73,10 @@ class Viewers:
         return sum(len(audience.viewers) for audience in self._rooms.values())
 
     def enter(self, room: bytes, send: Callable[[bytes], None]) -> ViewerConnection:
-        """:raises RejectionError: a limit is reached"""
+        """Admit a viewer to a room.
+
+        :raises RejectionError: a limit is reached
+        """
         audience = self._rooms.get(room) or _Audience()
         if len(audience.viewers) >= self._limits.room_viewers:
             raise RejectionError("limit", "Too many people are viewing this. Try again later.")
@@ -129,7 +133,9 @@ class Viewers:
             request = viewer.request
             is_other = viewer.position != position
             if request and keeper_id and (is_other or not request.waits):
-                due[FetchLog(after=request.after, limit=MAX_FETCH_BYTES, offset=request.offset)].append(viewer)
+                due[
+                    FetchLog(after=request.after, limit=MAX_FETCH_BYTES, offset=request.offset)
+                ].append(viewer)
             elif request and (is_other or now - viewer.sent_at >= frames.VIEWER_HEARTBEAT):
                 viewer.position = position
                 viewer.sent_at = now
@@ -145,7 +151,10 @@ class Viewers:
         return sum(map(len, due.values()))
 
     async def _run(self, room: bytes, read: Callable[[StoredCopy | None], T]) -> T:
-        """:raises RejectionError: the database has failed"""
+        """Run a job in the database's thread, and return its result.
+
+        :raises RejectionError: the database has failed
+        """
         future: asyncio.Future[T | RejectionError] = self._loop.create_future()
         done = partial(resolve, future)
         self._jobs.add(Job(room, lambda transaction: read(transaction.peek(room)), done))

@@ -1,7 +1,7 @@
 """Raft consensus in plain Python, for CPython and for Pyodide in the browser.
 
-Start with ``Node``, your own ``State``, and a storage and a transport from ``wraft.core.memory`` or
-another WRaft package. The algorithm itself, free of I/O, is in ``wraft.core._consensus.raft``.
+Start with `Node`, your own `State`, and a storage and a transport from `wraft.core.memory` or
+another WRaft package. The algorithm itself, free of I/O, is in `wraft.core._consensus.raft`.
 """
 
 from importlib import import_module

@@ -1,4 +1,4 @@
-"""``Node.admin``: operations on a cluster's membership, metadata and leadership."""
+"""`Node.admin`: operations on a cluster's membership, metadata and leadership."""
 
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Mapping
@@ -31,11 +31,11 @@ from wraft.core.interfaces import State, Storage
 
 
 class Admin:
-    """Administrative operations: ``await node.admin.transfer_leadership()``.
+    """Administrative operations: `await node.admin.transfer_leadership()`.
 
     Call these methods from the node's thread.
 
-    ``by`` names the requester, such as "ann from 10.0.0.7", in up to 256 characters (the rest is
+    `by` names the requester, such as "ann from 10.0.0.7", in up to 256 characters (the rest is
     cut). Every member logs it to "wraft.audit" with the committed change and this member's id.
     """
 
@@ -59,7 +59,7 @@ class Admin:
         that has lost its storage would start a second cluster.
 
         :param await_voters: hold commands until others vote, so that none is acknowledged while
-            only this member has it. ``change_members(target_size=1)`` ends the wait
+            only this member has it. `change_members(target_size=1)` ends the wait
         :raises OperationRefused: this member is in a cluster, or knows of one
         :raises Stopped: this member is not running
         """
@@ -85,25 +85,25 @@ class Admin:
         """Change the membership atomically, and return the index of the new configuration.
 
         Any member can call this. Voters change by joint consensus (paper, 6). A new voter first
-        catches up as a learner, for at most ``Config.catch_up_timeout``. Requests are idempotent.
+        catches up as a learner, for at most `Config.catch_up_timeout`. Requests are idempotent.
 
         The cluster never undoes a change automatically: removal is permanent, and a cluster that
         was made smaller stays smaller. The members named here keep their roles until a change sets
-        ``target_size``, although a voter that stays unreachable is still replaced. A leader that is
-        removed or demoted first transfers leadership. A removed member stops with ``Removed``.
+        `target_size`, although a voter that stays unreachable is still replaced. A leader that is
+        removed or demoted first transfers leadership. A removed member stops with `Removed`.
 
         :param add: learners or new nodes to make voters
         :param remove: members to remove; their ids can never be reused. This may include a
             non-voting keeper, which then deletes its copy
         :param replace: maps voters to remove to their replacements
         :param demote: members to make learners, which receive the log but do not vote
-        :param target_size: the number of voters to grow to automatically; 0 uses ``Config``
-        :param expected_index: reject the change unless ``Status.configuration.index`` still has
+        :param target_size: the number of voters to grow to automatically; 0 uses `Config`
+        :param expected_index: reject the change unless `Status.configuration.index` still has
             this value. Either way, it is rejected if this member has missed an earlier change
-        :param timeout: in seconds; 30 with the default ``Config``
+        :param timeout: in seconds; 30 with the default `Config`
         :raises OperationRefused: not allowed, or a new voter was too slow; no voter was changed
         :raises NoLeader: no leader was found in time; nothing was changed
-        :raises OutcomeUnknown: timed out or stopped; check ``Node.status`` before retrying
+        :raises OutcomeUnknown: timed out or stopped; check `Node.status` before retrying
         :raises Stopped: this member is not running; nothing was changed
         :raises InvalidConfig: an argument has the wrong type, such as one id instead of a list
         """
@@ -131,10 +131,10 @@ class Admin:
 
     @property
     def metadata(self) -> Mapping[str, bytes]:
-        """The committed metadata known to this member. ``Node.observe_status`` reports changes.
+        """The committed metadata known to this member. `Node.observe_status` reports changes.
 
         Each change creates a new mapping. It may be stale, and may go back to an older value after
-        a crash. After a ``Node.read``, it includes everything committed before that read.
+        a crash. After a `Node.read`, it includes everything committed before that read.
 
         :raises Stopped: this node was never started
         """
@@ -142,7 +142,7 @@ class Admin:
 
     @property
     def metadata_index(self) -> Index:
-        """The index of the entry that ``metadata`` is from, or 0. Membership changes advance it.
+        """The index of the entry that `metadata` is from, or 0. Membership changes advance it.
 
         :raises Stopped: this node was never started
         """
@@ -161,16 +161,16 @@ class Admin:
         Metadata is for values that rarely change, such as tokens, and is limited to 96 KiB in
         total. It is included in snapshots, survives a forced recovery, and is readable by anyone
         who has the log. The update is atomic, and writes nothing if the values are already set. On
-        return, ``metadata`` reflects it, unless this member has just lost contact with the leader.
+        return, `metadata` reflects it, unless this member has just lost contact with the leader.
 
         :param values: maps names of up to 128 characters to values, or to None to delete them.
             Other names are unaffected. WRaft reserves names that begin with "link/" or "token/",
             and "link", which closes the cluster to further commands and cannot be deleted
-        :param expected_index: the ``metadata_index`` that you read. If the metadata or membership
+        :param expected_index: the `metadata_index` that you read. If the metadata or membership
             has changed since, the update is rejected: read again and retry
-        :param timeout: in seconds; 30 with the default ``Config``
+        :param timeout: in seconds; 30 with the default `Config`
         :raises OperationRefused: too large, or not at the expected index; nothing was changed
-        :raises NoLeader, OutcomeUnknown, Stopped, InvalidConfig: see ``change_members``
+        :raises NoLeader, OutcomeUnknown, Stopped, InvalidConfig: see `change_members`
         """
         given: object = values  # Errors must not show values, which may be secret.
         if not isinstance(given, Mapping) or not all(
@@ -203,14 +203,14 @@ class Admin:
         """Make these keepers the only voters, and return the index of the new configuration.
 
         Any member can then write even if no other member is running
-        (``docs/explanation/keepers.md``). The votes never return to the members, but a later call
+        (`docs/explanation/keepers.md`). The votes never return to the members, but a later call
         can move them to other keepers.
 
         :param keepers: their ids, from a transport that connects to them. Use one, or three to
             tolerate the loss of one
-        :param timeout: in seconds; 30 with the default ``Config``
+        :param timeout: in seconds; 30 with the default `Config`
         :raises OperationRefused: a keeper did not receive the log in time; no voter was changed
-        :raises NoLeader, OutcomeUnknown, Stopped, InvalidConfig: see ``change_members``
+        :raises NoLeader, OutcomeUnknown, Stopped, InvalidConfig: see `change_members`
         """
         check_names("keepers", keepers)
         if not keepers:
@@ -228,15 +228,15 @@ class Admin:
         """Make another voter the leader, and return the new leader (thesis, 3.10).
 
         Any member can request a transfer. New commands wait while it is in progress, for at most an
-        election timeout. If it fails, the old leader continues. Only this member logs ``by``.
+        election timeout. If it fails, the old leader continues. Only this member logs `by`.
 
         :param to: a voter, or None for the most up-to-date one
-        :param timeout: in seconds; the default is ``Config.propose_timeout``
-        :raises OperationRefused: ``to`` is not a voter, not connected or too slow
+        :param timeout: in seconds; the default is `Config.propose_timeout`
+        :raises OperationRefused: `to` is not a voter, not connected or too slow
         :raises NoLeader: no leader was found in time
         :raises OutcomeUnknown: no answer in time; the transfer may still happen
         :raises Stopped: this member is not running
-        :raises InvalidConfig: ``to`` is not an id
+        :raises InvalidConfig: `to` is not an id
         """
         if to is not None:
             check_node_id(to, "to")
@@ -250,8 +250,8 @@ class Admin:
         """If this member is the leader, ask another voter to start an election immediately.
 
         This sends one message without waiting, for a program that is about to exit;
-        otherwise, just leave the ``async with`` block. In any role, it also persists the commit
-        index (``Config.commit_save_delay``). Returns False if this member is not the leader, or no
+        otherwise, just leave the `async with` block. In any role, it also persists the commit
+        index (`Config.commit_save_delay`). Returns False if this member is not the leader, or no
         other voter is connected.
         """
         try:
@@ -263,9 +263,9 @@ class Admin:
     def take_snapshot(self, *, accept_replay: bool = False) -> None:
         """Take a snapshot of the state now, and compact the journal.
 
-        Members also do this automatically: see ``Config.snapshot_entries``.
+        Members also do this automatically: see `Config.snapshot_entries`.
 
-        :param accept_replay: if this member's replay differed (``Status.comparison``), continue
+        :param accept_replay: if this member's replay differed (`Status.comparison`), continue
             with its current state, which the others may still outvote. The earlier state is lost
         :raises StateFailed: no snapshot was taken; the message says why
         :raises Stopped: this member is not running
@@ -278,7 +278,7 @@ class Admin:
             raise StateFailed(reason)
 
     async def confirm_leader(self, *, timeout: float | None = None) -> None:  # noqa: ASYNC109 - it ends in an error, not a cancellation
-        """Wait until a leader has reached a majority. Raises as ``Node.read`` does."""
+        """Wait until a leader has reached a majority. Raises as `Node.read` does."""
         await self._read(None, timeout=timeout)
 
     async def backup(self, *, timeout: float | None = None) -> bytes:  # noqa: ASYNC109 - it ends in an error, not a cancellation
@@ -286,18 +286,18 @@ class Admin:
 
         The backup contains the state, its sessions and timers, and the metadata. It is neither
         encrypted nor checksummed. This member pauses as it would for a snapshot, but writes
-        nothing. Restore the backup with ``wraft.core.recovery.restore_backup``.
+        nothing. Restore the backup with `wraft.core.recovery.restore_backup`.
 
-        :raises StateFailed: the state cannot be saved; see ``Node.read`` for other errors
+        :raises StateFailed: the state cannot be saved; see `Node.read` for other errors
         """
         await self.confirm_leader(timeout=timeout)
         driver = self._started()
         return encode_backup(driver.raft, driver.snapshot_of_state())
 
     def export_json(self) -> bytes:
-        """Return the fields of this member's state as JSON. It may be stale: see ``Node.read``.
+        """Return the fields of this member's state as JSON. It may be stale: see `Node.read`.
 
-        Unlike ``backup``, this works while the state holds a value that cannot be stored.
+        Unlike `backup`, this works while the state holds a value that cannot be stored.
 
         :raises StateFailed: JSON cannot represent the state
         :raises Stopped: this node was never started
@@ -309,7 +309,7 @@ class Admin:
     ) -> None:
         """Write the first journal of a cluster that continues this closed one.
 
-        No command can follow the ``CLOSED`` metadata, so the state is final. This member keeps its
+        No command can follow the `CLOSED` metadata, so the state is final. This member keeps its
         id and is initially the only member. Timers and sessions carry over, so a queued command is
         applied exactly once, in one of the two clusters.
 
@@ -319,7 +319,7 @@ class Admin:
         :param cluster: the id of the new cluster
         :param metadata: the new cluster's metadata; none is inherited
         :raises OperationRefused: this cluster is not closed
-        :raises InvalidConfig: ``cluster`` or ``metadata`` is invalid; nothing was written
+        :raises InvalidConfig: `cluster` or `metadata` is invalid; nothing was written
         :raises StateFailed: this member's state lacks entries, or cannot be saved
         :raises StorageError: the storage rejected a record, or belongs to another member
         """
@@ -339,8 +339,8 @@ class Admin:
     def survey_logs(self) -> None:
         """Ask all connected peers where their logs end, if there is no leader.
 
-        The replies appear in ``Status.recovery.log_summaries`` until there is a leader, and help an
-        operator choose a survivor (``wraft.core.recovery``). Replies can be lost, so ask again.
+        The replies appear in `Status.recovery.log_summaries` until there is a leader, and help an
+        operator choose a survivor (`wraft.core.recovery`). Replies can be lost, so ask again.
 
         :raises Stopped: this node was never started
         """
@@ -354,18 +354,18 @@ class Admin:
         newer_than: Index = 0,
         timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
     ) -> tuple[Index, Contents]:
-        """Copy a connected peer's state to ``into``, without affecting this member.
+        """Copy a connected peer's state to `into`, without affecting this member.
 
         This needs neither a leader nor a majority, and works before this member has joined a
         cluster. The copy contains only committed commands, but **may lack the newest**. Returns the
-        index of its last entry (0 if the peer has no state to send), and ``into`` as ``Contents``.
+        index of its last entry (0 if the peer has no state to send), and `into` as `Contents`.
 
         :param into: a new, empty state that no node uses
         :param newer_than: the peer sends its state only if it has applied entries after this one
-        :param timeout: in seconds, for each chunk; the default is ``Config.propose_timeout``
+        :param timeout: in seconds, for each chunk; the default is `Config.propose_timeout`
         :raises OperationRefused: the peer did not answer in time
-        :raises UnsupportedVersion: this program cannot read the copy; do not use ``into``
-        :raises InvalidState: ``into`` is not a state
+        :raises UnsupportedVersion: this program cannot read the copy; do not use `into`
+        :raises InvalidState: `into` is not a state
         :raises InvalidConfig: another argument has the wrong type
         :raises Stopped: this member is not running
         """

@@ -24,7 +24,10 @@ def importing_state(name: str) -> Iterator[None]:
 
 
 def check_not_importing(what: str) -> None:
-    """:raises InvalidConfig: see ``importing_state``"""
+    """Check that no State's module is being imported.
+
+    :raises InvalidConfig: see `importing_state`
+    """
     if _importing:
         raise InvalidConfig(
             f"importing {_importing[-1]} would start a {what}, which could change real data. Put "
@@ -33,7 +36,10 @@ def check_not_importing(what: str) -> None:
 
 
 def check_number(name: str, value: Any, *, whole: bool = False, may_be_zero: bool = False) -> None:
-    """:raises InvalidConfig: ``value`` is not a positive number or, with ``whole``, integer."""
+    """Check a numeric argument.
+
+    :raises InvalidConfig: `value` is not a positive number or, with `whole`, integer
+    """
     is_number = isinstance(value, int if whole else int | float) and not isinstance(value, bool)
     if is_number and whole and value > MAX_COUNT:  # It would not fit in a message.
         raise InvalidConfig(f"{name} is {value!r}, but must be at most {MAX_COUNT}")
@@ -45,7 +51,10 @@ def check_number(name: str, value: Any, *, whole: bool = False, may_be_zero: boo
 
 
 def checked_timeout(value: float) -> float:
-    """:raises InvalidConfig: ``value`` is not a number of seconds. It may have run out already."""
+    """Return a valid timeout.
+
+    :raises InvalidConfig: `value` is not a number of seconds. It may have run out already
+    """
     given: object = value
     if not isinstance(given, int | float) or isnan(given):
         raise InvalidConfig(f"timeout is {given!r}, but must be a number of seconds")
@@ -53,25 +62,37 @@ def checked_timeout(value: float) -> float:
 
 
 def check_type(name: str, value: object, expected: Any, description: str) -> None:
-    """:raises InvalidConfig: ``value`` is not an instance of ``expected``, a type or a union."""
+    """Check an argument's type.
+
+    :raises InvalidConfig: `value` is not an instance of `expected`, a type or a union
+    """
     if not isinstance(value, expected):
         raise InvalidConfig(f"{name} is {value!r:.200}, but must be {description}")
 
 
 def check_no_token(**arguments: object) -> None:
-    """:raises InvalidConfig: an argument contains a token, which paths or logs would reveal."""
+    """Check that no token was passed as another argument by mistake.
+
+    :raises InvalidConfig: an argument contains a token, which paths or logs would reveal
+    """
     for name, value in arguments.items():
         if hide_tokens(str(value)) != str(value):
             raise InvalidConfig(f"{name} contains a client token, which does not belong there")
 
 
 def check_flag(name: str, value: object) -> None:
-    """:raises InvalidConfig: ``value`` is neither True nor False."""
+    """Check a boolean argument.
+
+    :raises InvalidConfig: `value` is neither True nor False
+    """
     check_type(name, value, bool, "True or False")
 
 
 def check_methods(name: str, value: object, methods: tuple[str, ...]) -> None:
-    """:raises InvalidConfig: ``value`` lacks one of these methods, or is a class."""
+    """Check that an argument implements a protocol.
+
+    :raises InvalidConfig: `value` lacks one of these methods, or is a class
+    """
     missing = [method for method in methods if not callable(getattr(value, method, None))]
     if missing or isinstance(value, type):
         needed = ", ".join(methods)
@@ -79,14 +100,17 @@ def check_methods(name: str, value: object, methods: tuple[str, ...]) -> None:
 
 
 def check_plain(name: str, value: object, methods: tuple[str, ...]) -> None:
-    """:raises InvalidConfig: one of these methods is ``async``, so a call would do nothing."""
+    """Check that methods are synchronous.
+
+    :raises InvalidConfig: one of these methods is `async`, so a call would do nothing
+    """
     for method in methods:
         if iscoroutinefunction(getattr(value, method, None)):
             raise InvalidConfig(not_plain(name, method))
 
 
 def not_plain(name: str, method: str) -> str:
-    """Describe the mistake of an ``async`` method that nobody awaits."""
+    """Describe the mistake of an `async` method that nobody awaits."""
     return (
         f"the {name}'s {method} is async, but must be a plain def that returns immediately. Hand "
         "slow work to a task or a thread"
@@ -94,7 +118,10 @@ def not_plain(name: str, method: str) -> str:
 
 
 def check_optional(name: str, value: object, *protocols: type) -> None:
-    """:raises InvalidConfig: ``value`` has a part of a protocol, which would be ignored."""
+    """Check that each optional protocol is implemented fully or not at all.
+
+    :raises InvalidConfig: `value` has a part of a protocol, which would be ignored
+    """
     for protocol in protocols:
         methods = [method for method in vars(protocol) if not method.startswith("_")]
         has_any = any(callable(getattr(value, method, None)) for method in methods)
@@ -106,7 +133,10 @@ def check_optional(name: str, value: object, *protocols: type) -> None:
 
 
 def check_node_id(value: object, name: str = "node_id") -> None:
-    """:raises InvalidConfig: ``value`` is not a non-empty UTF-8 string, or is too long."""
+    """Check an argument that is a member's id.
+
+    :raises InvalidConfig: `value` is not a non-empty UTF-8 string, or is too long
+    """
     if isinstance(value, str) and len(value) > MAX_NAME:
         raise InvalidConfig(f"{name} has {len(value)} characters, but the limit is {MAX_NAME}")
     if isinstance(value, str) and value:
@@ -136,7 +166,10 @@ def requester(by: str) -> str:
 
 
 def check_names(name: str, values: object) -> None:
-    """:raises InvalidConfig: ``values`` is not a collection of strings (a bare string is not)."""
+    """Check an argument that lists ids or names.
+
+    :raises InvalidConfig: `values` is not a collection of strings (a bare string is not)
+    """
     if isinstance(values, str | bytes) or not isinstance(values, Collection):
         raise InvalidConfig(f"{name} is {values!r}, but must be a list of strings")
     for value in values:

@@ -1,7 +1,7 @@
 """Support for clients that are not members, such as short-lived scripts.
 
-Such a client batches and retries its commands with ``Proposals``, as a member does. It sends each
-``Proposed`` to any member, which passes it to a ``ClientPort`` and returns the ``Answer``.
+Such a client batches and retries its commands with `Proposals`, as a member does. It sends each
+`Proposed` to any member, which passes it to a `ClientPort` and returns the `Answer`.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ if TYPE_CHECKING:  # A client should not load the algorithm.
 
 
 class ClientPort:
-    """Accepts one client's batches until ``close``.
+    """Accepts one client's batches until `close`.
 
     :param name: the client's unique name
     :param client: receives the outcomes
@@ -35,22 +35,22 @@ class ClientPort:
 
     @property
     def proposed_at(self) -> int:
-        """The value for the client to pass to ``Proposals.take``. A stale value is safe."""
+        """The value for the client to pass to `Proposals.take`. A stale value is safe."""
         return self._driver.machine.sessions.command_count
 
     @property
     def release(self) -> int:
-        """The value for the client to pass to ``Proposals.on_release``."""
+        """The value for the client to pass to `Proposals.on_release`."""
         return active_version(self._driver.machine, self._driver.health)
 
     @property
     def window(self) -> int:
-        """The value for the client's ``Proposals.window``."""
+        """The value for the client's `Proposals.window`."""
         return self._driver.requests.throttle.window
 
     @property
     def cluster(self) -> tuple[str, int]:
-        """The id of this member's cluster, and its ``Configuration.forced_at``.
+        """The id of this member's cluster, and its `Configuration.forced_at`.
 
         The id is "" until the member has joined and received the latest forced recovery's entry.
         """
@@ -62,7 +62,7 @@ class ClientPort:
         return header.cluster_id, configuration.forced_at
 
     def propose(self, request: RequestId, data: bytes) -> None:
-        """Propose a batch that the client's ``Proposals`` returned. See ``Proposed``.
+        """Propose a batch that the client's `Proposals` returned. See `Proposed`.
 
         :raises Stopped: this member has stopped
         :raises StateFailed: this member's replay differed

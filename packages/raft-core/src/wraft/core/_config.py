@@ -9,16 +9,16 @@ from wraft.core._types import MAX_ITEMS
 from wraft.core.errors import InvalidConfig
 
 STABLE: Final = 2
-"""The lowest ``voter_priority`` of a member that is expected to keep running."""
+"""The lowest `voter_priority` of a member that is expected to keep running."""
 
 TRANSIENT: Final = 1
-"""The default ``voter_priority`` of a member that may leave at any time."""
+"""The default `voter_priority` of a member that may leave at any time."""
 
 TRAILING_BYTES: Final = 128 * 1024
-"""The maximum total size of the ``trailing_entries``."""
+"""The maximum total size of the `trailing_entries`."""
 
 DEFAULT_QUOTA: Final = 64 * 1024 * 1024
-"""The quota of a cluster until a leader with ``quota_bytes`` sets another one."""
+"""The quota of a cluster until a leader with `quota_bytes` sets another one."""
 
 MAX_QUOTA: Final = 1024 * 1024 * 1024
 """A snapshot can be several times the state's reported size, and msgpack is limited to 4 GiB."""
@@ -28,12 +28,12 @@ MAX_PROPOSAL_BYTES: Final = 256 * 1024
 
 MAX_UNCOMMITTED_BYTES: Final = 8 * 1024 * 1024
 """The maximum total size of a leader's uncommitted entries, and of a member's pending proposals.
-Beyond it, proposals are rejected with ``Overloaded``.
+Beyond it, proposals are rejected with `Overloaded`.
 """
 
 MAX_PENDING: Final = 16384
 """The maximum number of queued inputs, pending proposals, pending reads, and messages waiting for
-the storage. Beyond it, messages are dropped and requests are rejected with ``Overloaded``.
+the storage. Beyond it, messages are dropped and requests are rejected with `Overloaded`.
 """
 
 SNAPSHOT_BYTES: Final = 1024 * 1024
@@ -49,8 +49,8 @@ class Config(Struct, frozen=True, kw_only=True):
     """The settings of a member. Times are in seconds, sizes in bytes.
 
     The defaults suit a few members on a fast network. All members of a cluster should use the
-    same settings. Differences cannot harm the data, but a member whose ``election_timeout`` is
-    close to the leader's ``heartbeat_interval`` starts needless elections.
+    same settings. Differences cannot harm the data, but a member whose `election_timeout` is
+    close to the leader's `heartbeat_interval` starts needless elections.
 
     :raises InvalidConfig: a value has the wrong type or is out of range
     """
@@ -71,7 +71,7 @@ class Config(Struct, frozen=True, kw_only=True):
     """
     idle_after: float = 5.0
     """After this long without activity, a leader sends fewer heartbeats. If an idle leader fails
-    with its connections still open, replacing it takes two more election timeouts. ``math.inf``
+    with its connections still open, replacing it takes two more election timeouts. `math.inf`
     disables this.
     """
 
@@ -79,7 +79,7 @@ class Config(Struct, frozen=True, kw_only=True):
     """If positive, the leader is *thrifty*: it sends new entries immediately only to the fastest
     majority, and batches them for the other members for up to this long.
     This saves messages and writes when CPU is scarce, for example if several windows share a
-    machine. Keep it below ``heartbeat_interval``, because a heartbeat carries the entries anyway.
+    machine. Keep it below `heartbeat_interval`, because a heartbeat carries the entries anyway.
 
     Safety and availability are unaffected. If the fastest members become slow, a commit is
     delayed by at most this much, and the leader soon chooses others."""
@@ -99,12 +99,12 @@ class Config(Struct, frozen=True, kw_only=True):
     at any time, like a browser window. Transient members vote only if there is no stable one,
     unless an operator chooses them, and lose their vote as soon as they disconnect.
 
-    The default is 1 if the storage or the transport sets ``is_transient``, as all those for
+    The default is 1 if the storage or the transport sets `is_transient`, as all those for
     browsers do, and otherwise 2.
     """
     is_volatile: bool | None = None
     """Whether the member's data ends with its process. By default, whether its storage sets
-    ``is_volatile``, as ``MemoryStorage`` does.
+    `is_volatile`, as `MemoryStorage` does.
 
     A volatile member never returns after a restart. It becomes a voter only while most voters are
     volatile too, and no stable member that stores its data could vote instead.
@@ -114,15 +114,15 @@ class Config(Struct, frozen=True, kw_only=True):
     which then stop applying entries until they are updated.
 
     Set it where nobody can update the members in turn. Until the switch, this member holds back its
-    queued commands, and keeps ``Node.state`` migrated.
+    queued commands, and keeps `Node.state` migrated.
     """
     accept_amended_replay: bool = False
     """Whether to continue with the new state if an amended release changes what the log means.
-    Otherwise, the member serves nothing until an operator calls ``Admin.take_snapshot``.
+    Otherwise, the member serves nothing until an operator calls `Admin.take_snapshot`.
     """
     max_members: int = 128
     """The maximum number of voters and learners that a leader adds automatically; see
-    ``docs/explanation/performance.md`` for the cost of each. At the limit, a new member displaces a
+    `docs/explanation/performance.md` for the cost of each. At the limit, a new member displaces a
     disconnected learner, which may rejoin later.
     """
     learner_timeout: float = 30.0
@@ -130,13 +130,13 @@ class Config(Struct, frozen=True, kw_only=True):
     replacement_timeout: float = 10.0
     """How long a stable voter must be disconnected and silent before a learner replaces it.
     Set it longer than a restart takes. This is also how long a
-    learner must be connected before it replaces a voter with a lower ``voter_priority``.
+    learner must be connected before it replaces a voter with a lower `voter_priority`.
     """
     catch_up_timeout: float = 20.0
     """How long a new voter may take to catch up before the leader abandons the change."""
     compare_interval: float = 2.0
     """How long after a change the members compare digests of their states.
-    Large states are compared less often, at one second per 50 kB. ``math.inf`` disables this.
+    Large states are compared less often, at one second per 50 kB. `math.inf` disables this.
     """
 
     max_append_entries: int = 1024
@@ -158,15 +158,15 @@ class Config(Struct, frozen=True, kw_only=True):
     slightly behind. None are kept if slow commands triggered the snapshot.
     """
     quota_bytes: int = 0
-    """The state size at which commands that would grow it are rejected (``docs/how_to/quota.md``).
+    """The state size at which commands that would grow it are rejected (`docs/how_to/quota.md`).
     The quota is cluster-wide, and initially 64 MiB. Whenever this member leads, it sets the quota
     to this value; 0 leaves it unchanged.
     """
     snapshot_chunk_bytes: int = 32 * 1024
     """The size of the chunks in which a snapshot is sent."""
     propose_timeout: float = 10.0
-    """The default timeout of ``Node.propose``, ``read`` and ``Admin.transfer_leadership``.
-    Membership changes add ``catch_up_timeout`` to it.
+    """The default timeout of `Node.propose`, `read` and `Admin.transfer_leadership`.
+    Membership changes add `catch_up_timeout` to it.
     """
     retry_interval: float = 1.0
     """How long to wait before retrying a request. A retried command is still applied only once."""
@@ -205,6 +205,6 @@ class Advice(Struct, frozen=True, kw_only=True):
     accept_replay: str = "`Admin.take_snapshot(accept_replay=True)`"
     """How to continue with a state that a replay has changed."""
     data_directory: str = ""
-    """Where the host keeps a copy of the code that the member has run, for ``wraft release``."""
+    """Where the host keeps a copy of the code that the member has run, for `wraft release`."""
     closed: str = "it no longer accepts commands"
-    """What a caller is told if the cluster is closed (``wraft.core.host.CLOSED``)."""
+    """What a caller is told if the cluster is closed (`wraft.core.host.CLOSED`)."""

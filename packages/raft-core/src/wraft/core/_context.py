@@ -9,13 +9,13 @@ P = ParamSpec("P")
 T = TypeVar("T")
 
 _BITS: Final = 53
-"""``Random.random()`` returns a multiple of 2**-53."""
+"""`Random.random()` returns a multiple of 2**-53."""
 
 
 class StableRandom:
     """Random numbers that are the same on every member, whatever its version of Python.
 
-    The methods work like those of the ``random`` module. All are built on ``Random.random()``, the
+    The methods work like those of the `random` module. All are built on `Random.random()`, the
     only one whose sequence Python keeps stable across versions. The numbers are not secret, since
     every member computes them.
     """
@@ -32,23 +32,29 @@ class StableRandom:
         return self._next()
 
     def uniform(self, a: float, b: float) -> float:
-        """Return a number between ``a`` and ``b``."""
+        """Return a number between `a` and `b`."""
         return a + (b - a) * self._next()
 
     def randrange(self, start: int, stop: int | None = None, step: int = 1) -> int:
-        """Return a number from ``range(start, stop, step)``. :raises ValueError: it is empty."""
+        """Return a number from `range(start, stop, step)`.
+
+        :raises ValueError: it is empty
+        """
         numbers = range(0, start, step) if stop is None else range(start, stop, step)
         if not numbers:
             raise ValueError(f"{numbers} is empty")
-        # In Pyodide, ``len`` overflows at 2**31.
+        # In Pyodide, `len` overflows at 2**31.
         return numbers.start + step * self._below((numbers[-1] - numbers.start) // step + 1)
 
     def randint(self, a: int, b: int) -> int:
-        """Return an integer from ``a`` to ``b``, inclusive."""
+        """Return an integer from `a` to `b`, inclusive."""
         return self.randrange(a, b + 1)
 
     def choice(self, items: Sequence[T]) -> T:
-        """Return one of the items. :raises IndexError: there are none."""
+        """Return one of the items.
+
+        :raises IndexError: there are none
+        """
         if not items:
             raise IndexError("cannot choose from an empty sequence")
         return items[self._below(_length(items))]
@@ -58,7 +64,10 @@ class StableRandom:
         items[:] = self.sample(items, len(items))
 
     def sample(self, items: Sequence[T], k: int) -> list[T]:
-        """Return ``k`` of the items in a random order. :raises ValueError: there are fewer."""
+        """Return `k` of the items in a random order.
+
+        :raises ValueError: there are fewer
+        """
         count = _length(items)
         if not 0 <= k <= count:
             raise ValueError(f"cannot take {k} of {count} items")
@@ -85,7 +94,7 @@ def _length(items: object) -> int:
     if not isinstance(items, Sequence):
         kind = type(items).__name__
         raise TypeError(f"a {kind} is not a sequence: pass sorted(...) so that all members agree")
-    if isinstance(items, range) and items:  # In Pyodide, ``len`` overflows at 2**31.
+    if isinstance(items, range) and items:  # In Pyodide, `len` overflows at 2**31.
         return (items[-1] - items.start) // items.step + 1
     return len(items)
 
@@ -95,9 +104,9 @@ class Context:
 
     Each command receives a new context and must not retain it. Create one yourself only to apply a
     command to a copy of the state, in which case its timers never fire. In tests, use
-    ``wraft.testing.Replica``.
+    `wraft.testing.Replica`.
 
-    :param seed: its ``repr`` seeds ``random``
+    :param seed: its `repr` seeds `random`
     :param first_timer: the id of the first timer that is set
     """
 
@@ -126,7 +135,7 @@ class Context:
         """
         self.is_owner: Final = is_owner
         """Whether the sender was an owner of the data when they proposed the command. It
-        prevents accidents, not attacks: any member can claim it (``Host.enqueue``)."""
+        prevents accidents, not attacks: any member can claim it (`Host.enqueue`)."""
         self.now: Final = now
         """When the leader appended the command, in seconds since 1970. It never decreases."""
         self.timers: dict[int, tuple[float, Any, bool] | None] = {}
@@ -146,18 +155,18 @@ class Context:
     def call_at(
         self, when: float, command: Callable[P, object], /, *args: P.args, **kwargs: P.kwargs
     ) -> int:
-        """Apply ``command(*args, **kwargs)`` once, at the time ``when``, with the sender "".
+        """Apply `command(*args, **kwargs)` once, at the time `when`, with the sender "".
 
-        For example, ``context.call_at(context.now + 30, Table.score)``. The timer is part of the
-        replicated state, and fires before any command whose ``now`` is ``when`` or later. Its own
-        ``now`` is never earlier than ``when``, but can be much later if no majority was available.
+        For example, `context.call_at(context.now + 30, Table.score)`. The timer is part of the
+        replicated state, and fires before any command whose `now` is `when` or later. Its own
+        `now` is never earlier than `when`, but can be much later if no majority was available.
         After 1,000 overdue timers that were set by other timers, a command may go first.
 
-        Returns a non-zero timer id for ``cancel``.
+        Returns a non-zero timer id for `cancel`.
 
         :param when: seconds since 1970
-        :param command: a ``@command`` of the State's class, or a type that ``apply`` accepts
-        :raises ValueError: ``when`` is not finite, or is so small that it must be a duration
+        :param command: a `@command` of the State's class, or a type that `apply` accepts
+        :raises ValueError: `when` is not finite, or is so small that it must be a duration
         """
         if not isfinite(when) or (when < 1e8 and self.now > 1e9):  # 1973 and 2001
             raise ValueError(f"when is {when}, but must be seconds since 1970: context.now + delay")
@@ -166,13 +175,13 @@ class Context:
     def call_later(
         self, seconds: float, command: Callable[P, object], /, *args: P.args, **kwargs: P.kwargs
     ) -> int:
-        """Like ``call_at``, but wait for at least ``seconds``, whatever the wall clocks do.
+        """Like `call_at`, but wait for at least `seconds`, whatever the wall clocks do.
 
         Use it for leases, which must never expire early. The leader measures the duration on its
         monotonic clock, and each new leader starts again, because nobody could renew a lease while
         there was none. The timer can therefore fire much later, and commands may overtake it.
 
-        :raises ValueError: ``seconds`` is negative or not finite
+        :raises ValueError: `seconds` is negative or not finite
         """
         if not isfinite(seconds) or seconds < 0:
             raise ValueError(f"seconds is {seconds}, but must be 0 or more, and finite")

@@ -7,11 +7,11 @@ Raft's rules for a follower (paper, figure 2), with these differences:
   for whom. A member that forgot its term, or was cloned, cannot win that term again. The reply must
   go to the connection that asked, never to a later one.
 - It never drops an entry that it knows to be committed.
-- It answers ``FetchLog``, so that a member that was away can catch up without a leader.
+- It answers `FetchLog`, so that a member that was away can catch up without a leader.
 - It cannot take snapshots, so it stores the leader's, in the chunks in which they arrive.
-- It deletes its copy when it is removed from the cluster (``is_removed``).
+- It deletes its copy when it is removed from the cluster (`is_removed`).
 
-``docs/explanation/keepers.md`` has the proof. A server calls ``Keeper.answer`` in a transaction,
+`docs/explanation/keepers.md` has the proof. A server calls `Keeper.answer` in a transaction,
 and sends the reply once that is durable. The simulator calls the same function.
 """
 
@@ -41,23 +41,23 @@ from wraft.core._wire.messages import (
 )
 
 KeeperRequest: TypeAlias = RequestVote | AppendEntries | InstallSnapshot | FetchLog
-"""The requests that a keeper answers. It drops all else, except ``Removal`` (``is_removed``)."""
+"""The requests that a keeper answers. It drops all else, except `Removal` (`is_removed`)."""
 
 KeeperReply: TypeAlias = VoteReply | AppendReply | SnapshotReply | FetchReply
 
 MAX_FETCH_BYTES: Final = 256 * 1024
-"""The maximum size of the entries in one ``FetchReply``. A larger entry is sent alone."""
+"""The maximum size of the entries in one `FetchReply`. A larger entry is sent alone."""
 
 
 class StoredSnapshot(Struct, frozen=True, array_like=True):
-    """A snapshot of the entries up to ``index``, which has ``term``. ``name`` is opaque."""
+    """A snapshot of the entries up to `index`, which has `term`. `name` is opaque."""
 
     name: bytes
     index: Index
     term: Term
     size: int
     received: int
-    """How many of its ``size`` bytes are stored."""
+    """How many of its `size` bytes are stored."""
 
 
 class KeeperState(Struct, frozen=True, array_like=True):
@@ -88,14 +88,14 @@ class KeeperStorage(Protocol):
     """Everything that a keeper stores for one cluster, within one transaction."""
 
     state: KeeperState
-    """``Keeper.answer`` replaces it. Store it with the transaction if it has changed."""
+    """`Keeper.answer` replaces it. Store it with the transaction if it has changed."""
 
     def term_at(self, index: Index, /) -> Term:
         """Return the term of a stored entry."""
         ...
 
     def entries_from(self, index: Index, /) -> Iterator[Entry]:
-        """Yield the entries from ``index`` on, in order. The caller may stop early."""
+        """Yield the entries from `index` on, in order. The caller may stop early."""
         ...
 
     def add_entries(self, entries: Sequence[Entry], /) -> None:
@@ -103,11 +103,11 @@ class KeeperStorage(Protocol):
         ...
 
     def delete_entries(self, first: Index, last: Index, /) -> None:
-        """Delete the entries from ``first`` to ``last``, both included."""
+        """Delete the entries from `first` to `last`, both included."""
         ...
 
     def chunk(self, name: bytes, offset: int, /) -> bytes | None:
-        """Return the chunk of a snapshot that starts at ``offset``, or None."""
+        """Return the chunk of a snapshot that starts at `offset`, or None."""
         ...
 
     def add_chunk(self, name: bytes, offset: int, data: bytes, /) -> None:
@@ -170,7 +170,11 @@ class Keeper:
         if request.term < state.term:
             return AppendReply(term=state.term, accepted=False, match_index=0)
         if request.term > state.term or not state.header.cluster:
-            cluster = Header(cluster=header.cluster, generation=generation_of(request.term), survivor=header.survivor)
+            cluster = Header(
+                cluster=header.cluster,
+                generation=generation_of(request.term),
+                survivor=header.survivor,
+            )
             bound = state.header if state.header.cluster else cluster
             storage.state = replace(state, term=request.term, header=bound)
         if isinstance(request, InstallSnapshot):
@@ -255,11 +259,18 @@ def _append(storage: KeeperStorage, request: AppendEntries) -> AppendReply | Non
     if entries and entries[-1].term > request.term:
         return None
     if prev >= state.base_index and _term_at(storage, prev) != request.prev_log_term:
-        # The last entry that may agree, as in ``Log.agreement_hint``.
+        # The last entry that may agree, as in `Log.agreement_hint`.
         stored = range(state.base_index + 1, min(prev, state.last_index) + 1)
         hint = state.base_index + bisect_right(stored, request.prev_log_term, key=storage.term_at)
         hint_term = _term_at(storage, hint) or 0
-        return AppendReply(term=state.term, accepted=False, match_index=prev, hint_index=hint, hint_term=hint_term, read_round=request.read_round)
+        return AppendReply(
+            term=state.term,
+            accepted=False,
+            match_index=prev,
+            hint_index=hint,
+            hint_term=hint_term,
+            read_round=request.read_round,
+        )
     for position, entry in enumerate(entries):
         if entry.index >= state.base_index and _term_at(storage, entry.index) != entry.term:
             if entry.index <= state.commit_index:
@@ -273,7 +284,14 @@ def _append(storage: KeeperStorage, request: AppendEntries) -> AppendReply | Non
     if min(request.commit_index, last) > state.commit_index:
         state = replace(state, commit_index=min(request.commit_index, last))
     storage.state = state
-    return AppendReply(term=state.term, accepted=True, match_index=last, hint_index=0, hint_term=0, read_round=request.read_round)
+    return AppendReply(
+        term=state.term,
+        accepted=True,
+        match_index=last,
+        hint_index=0,
+        hint_term=0,
+        read_round=request.read_round,
+    )
 
 
 # --- snapshots (paper, section 7) -----------------------------------------------------------------
@@ -282,7 +300,7 @@ def _append(storage: KeeperStorage, request: AppendEntries) -> AppendReply | Non
 def _store_chunk(storage: KeeperStorage, chunk: InstallSnapshot, overhead: int) -> SnapshotReply:
     """Collect a snapshot. Once it is complete, it replaces the entries that it covers.
 
-    A reply with the offset ``size`` says that the keeper has this snapshot or a later one, or all
+    A reply with the offset `size` says that the keeper has this snapshot or a later one, or all
     entries that it covers.
     """
     received = chunk.size
@@ -296,7 +314,13 @@ def _store_chunk(storage: KeeperStorage, chunk: InstallSnapshot, overhead: int) 
         if incoming is not None and received == incoming.size:
             _install(storage, incoming)
     probe = 0 if chunk.data else chunk.offset
-    return SnapshotReply(term=storage.state.term, digest=chunk.digest, offset=received, probe=probe, read_round=chunk.read_round)
+    return SnapshotReply(
+        term=storage.state.term,
+        digest=chunk.digest,
+        offset=received,
+        probe=probe,
+        read_round=chunk.read_round,
+    )
 
 
 def _collect(
@@ -362,7 +386,7 @@ def _read_entries(storage: KeeperStorage, first: Index, limit: int) -> tuple[Ent
 
 
 def _read_chunk(storage: KeeperStorage, offset: int) -> InstallSnapshot | None:
-    """Return the chunk at ``offset``, or the first one: a newer snapshot may have other chunks."""
+    """Return the chunk at `offset`, or the first one: a newer snapshot may have other chunks."""
     state = storage.state
     snapshot = state.snapshot
     if snapshot is None:
@@ -370,7 +394,13 @@ def _read_chunk(storage: KeeperStorage, offset: int) -> InstallSnapshot | None:
     for start in offset, 0:
         if (data := storage.chunk(snapshot.name, start)) is not None:
             return InstallSnapshot(
-                term=state.term, last_index=snapshot.index, last_term=snapshot.term, size=snapshot.size, digest=snapshot.name, offset=start, data=data
+                term=state.term,
+                last_index=snapshot.index,
+                last_term=snapshot.term,
+                size=snapshot.size,
+                digest=snapshot.name,
+                offset=start,
+                data=data,
             )
     return None
 
@@ -379,7 +409,7 @@ def _read_chunk(storage: KeeperStorage, offset: int) -> InstallSnapshot | None:
 
 
 class MemoryKeeperStorage:
-    """A ``KeeperStorage`` in memory."""
+    """A `KeeperStorage` in memory."""
 
     def __init__(self) -> None:
         self.state = KeeperState()

@@ -10,7 +10,7 @@ from wraft.core.host import Host
 
 
 class DecodedEntry(NamedTuple):
-    """A log entry. One with neither ``batch`` nor ``configuration`` was skipped, or is a no-op."""
+    """A log entry. One with neither `batch` nor `configuration` was skipped, or is a no-op."""
 
     position: Index
     term: Term
@@ -22,7 +22,7 @@ class DecodedEntry(NamedTuple):
 
 
 def latest_entries(host: Host[Any], count: int) -> list[DecodedEntry]:
-    """Return up to ``count`` entries from the end of a started member's log, committed or not."""
+    """Return up to `count` entries from the end of a started member's log, committed or not."""
     driver = host._started()  # noqa: SLF001 - entries are not public API
     log = driver.raft.log
     stop = log.last_index + 1

@@ -1,4 +1,4 @@
-"""A member's State as its program sees it: ``Node.state``, and queries on it."""
+"""A member's State as its program sees it: `Node.state`, and queries on it."""
 
 import asyncio
 from collections.abc import Callable
@@ -21,7 +21,7 @@ from wraft.core.interfaces import S_co
 T = TypeVar("T")
 
 _CHECK_DELAY: Final = 1.0
-"""Seconds from an access to ``state`` until the node looks for a modification."""
+"""Seconds from an access to `state` until the node looks for a modification."""
 
 
 class LocalReplica(Generic[S_co]):
@@ -68,7 +68,7 @@ class LocalReplica(Generic[S_co]):
 
     @property
     def state(self) -> S_co:
-        """See ``Node.state``."""
+        """See `Node.state`."""
         programs = self._programs
         if programs.active is not programs.own and get_ident() == self._thread_ident:
             self.migrate()
@@ -81,7 +81,7 @@ class LocalReplica(Generic[S_co]):
 
     @property
     def active_state(self) -> Any:
-        """See ``Host.active_state``."""
+        """See `Host.active_state`."""
         program = self._programs.readable
         if program is self._programs.own:
             return self.state
@@ -93,7 +93,7 @@ class LocalReplica(Generic[S_co]):
     def query(
         self, query: Callable[[Any], T], call_slow: Callable[[Callable[[], Any]], Any] = call
     ) -> T:
-        """See ``Host.query``."""
+        """See `Host.query`."""
         active = self._programs.readable
         if active is self._programs.own:
             return query(self.state)
@@ -110,7 +110,10 @@ class LocalReplica(Generic[S_co]):
         return query(call_slow(lambda: self.state))
 
     def migrate(self) -> None:
-        """:raises StateFailed: the data of the active release cannot be migrated"""
+        """Migrate the data to the State's own release.
+
+        :raises StateFailed: the data of the active release cannot be migrated
+        """
         if self._health.blocked is None:
             try:
                 self._programs.update_own()
@@ -118,7 +121,7 @@ class LocalReplica(Generic[S_co]):
                 raise StateFailed(str(error)) from error
 
     def undo_changes(self) -> bool:
-        """See ``Host.undo_changes``."""
+        """See `Host.undo_changes`."""
         if self._health.blocked is not None:
             return False
         mirrors = dict.fromkeys([self._programs.own.mirror, self._programs.active.mirror])

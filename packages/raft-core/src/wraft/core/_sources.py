@@ -1,8 +1,8 @@
 """Finds the source files of a State's author, and remembers them as they were imported.
 
 The author's modules are those of the State's package, and whatever lies next to that package or
-single module or elsewhere on ``sys.path``, unless an installer put it there. Unlike
-``reachable.Author``, this covers modules that were never imported, and fingerprints depend on it.
+single module or elsewhere on `sys.path`, unless an installer put it there. Unlike
+`reachable.Author`, this covers modules that were never imported, and fingerprints depend on it.
 """
 
 import sys
@@ -18,7 +18,7 @@ RELEASES: Final = "_releases"
 
 
 _IMPORTED: Final[WeakKeyDictionary[ModuleType, tuple[object, Path, bytes]]] = WeakKeyDictionary()
-"""Each module's ``__spec__``, which a reload replaces, and its file and source."""
+"""Each module's `__spec__`, which a reload replaces, and its file and source."""
 
 
 class Sources:

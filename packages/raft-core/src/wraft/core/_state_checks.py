@@ -3,10 +3,10 @@
 This is for tests and drafts; production members never import it. For each entry, it
 
 - compares the state with what the previous entry left behind,
-- watches which functions the State's code calls and which variables it changes (``watch``),
+- watches which functions the State's code calls and which variables it changes (`watch`),
 - restores a snapshot and compares it with the state,
-- verifies ``rollback = False``, if a command fails,
-- applies the entry again to a restored copy, with every set reordered (``set_order``).
+- verifies `rollback = False`, if a command fails,
+- applies the entry again to a restored copy, with every set reordered (`set_order`).
 """
 
 import signal
@@ -36,19 +36,19 @@ _Applied: TypeAlias = tuple[str, int, list[Outcome]]
 
 
 class StateChecks:
-    """Checks a State for nondeterminism in tests: ``Environment(checks=StateChecks(print))``.
+    """Checks a State for nondeterminism in tests: `Environment(checks=StateChecks(print))`.
 
     A checked command runs at least twice and costs as much as several snapshots. After an initial
-    budget of ``seconds``, checks are therefore limited to 5% of the time, and some commands go
+    budget of `seconds`, checks are therefore limited to 5% of the time, and some commands go
     unchecked. The first command of each type is always checked. This class is not thread-safe.
 
-    A command's ``print``, logging and ``breakpoint`` take effect only in its first run.
+    A command's `print`, logging and `breakpoint` take effect only in its first run.
 
     :param on_error: called once per distinct error, after the command is applied; must not raise
-    :param on_failed: called with any exception from a command or timer, except ``Refused``
+    :param on_failed: called with any exception from a command or timer, except `Refused`
     :param on_command: called with each command or timer, and its result or exception. It must not
         raise, nor keep or change its arguments
-    :param seconds: the initial budget of CPU time; ``math.inf`` checks every command
+    :param seconds: the initial budget of CPU time; `math.inf` checks every command
     """
 
     def __init__(
@@ -76,7 +76,7 @@ class StateChecks:
         is_lazy: bool = False,
         is_draft: bool = False,
     ) -> StateMachine:
-        """Return a checked state machine. ``Node`` calls this with its new state."""
+        """Return a checked state machine. `Node` calls this with its new state."""
         observers = observers or Observers()
         observers.on_failed = self._on_failed or observers.on_failed
         machine = _CheckedMachine(
@@ -141,7 +141,7 @@ class _CheckedMachine(StateMachine):
         """False after a change that has failed, and so may have reached only some copies."""
         if self._own.mirror is not None:
             self._own.mirror.on_undone = report
-        self._own.sharing.on_unreliable = report
+        self._own.alias_guard.on_unreliable = report
         self._report_error, self._has_time, self._spend = report, has_time, spend
         self._name = type(state).__name__
         self._seen: set[type] = set()
@@ -324,7 +324,7 @@ class _CheckedMachine(StateMachine):
         outcomes: Sequence[Outcome],
         others: Sequence[Outcome],
     ) -> str | None:
-        """Return how ``twin`` differs after applying the same entry."""
+        """Return how `twin` differs after applying the same entry."""
         if found := state_difference(self.state, twin.state):
             return found
         for command, first, other in zip(commands, outcomes, others, strict=True):

@@ -21,7 +21,7 @@ _SECONDS_BETWEEN_CHECKS: Final = 1.0
 
 
 def active_gevent() -> Any:
-    """Return the module ``gevent`` if it has replaced threads with greenlets, or else None."""
+    """Return the module `gevent` if it has replaced threads with greenlets, or else None."""
     monkey = sys.modules.get("gevent.monkey")
     return sys.modules["gevent"] if monkey and monkey.is_module_patched("threading") else None
 
@@ -90,9 +90,9 @@ class NodeThread:
         self._process = os.getpid()
 
     def run(self, start: Callable[[], Coroutine[Any, Any, T]]) -> T:
-        """Await ``start()`` in this thread, and return its result.
+        """Await `start()` in this thread, and return its result.
 
-        :raises InvalidUse, Stopped, OutcomeUnknown: see ``BlockingNode``
+        :raises InvalidUse, Stopped, OutcomeUnknown: see `BlockingNode`
         """
         if os.getpid() != self._process:
             raise Stopped("the node runs in the process that this one was forked from")

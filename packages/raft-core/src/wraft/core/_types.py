@@ -13,7 +13,7 @@ Count: TypeAlias = Annotated[int, Meta(ge=0, le=MAX_COUNT)]
 """Any integer in a message. MessagePack can still encode the sum of two."""
 
 FirstNumber: TypeAlias = Annotated[int, Meta(ge=0, le=MAX_COUNT // 2)]
-"""The start of a sequence of numbers, low enough that all later ones are still a ``Count``."""
+"""The start of a sequence of numbers, low enough that all later ones are still a `Count`."""
 
 MAX_NAME: Final = 128
 Name: TypeAlias = Annotated[str, Meta(max_length=MAX_NAME)]
@@ -23,17 +23,17 @@ MAX_ITEMS: Final = 8192
 """The longest list in a message that a keeper sends or receives."""
 
 MAX_METADATA_BYTES: Final = 96 * 1024
-"""The maximum encoded size of the metadata, in addition to ``MAX_CONFIGURATION_BYTES``."""
+"""The maximum encoded size of the metadata, in addition to `MAX_CONFIGURATION_BYTES`."""
 
 CLOSED: Final = "link"
-"""The name of the metadata that closes a cluster: no command follows it (``Status.closed``)."""
+"""The name of the metadata that closes a cluster: no command follows it (`Status.closed`)."""
 
 MAX_REQUESTER: Final = 256
 Requester: TypeAlias = Annotated[str, Meta(max_length=MAX_REQUESTER)]
 """Who requested a change, as text for the audit log."""
 
 NodeId: TypeAlias = Name
-"""A member's random id, which is never reused. It can begin with a name: see ``name_of``."""
+"""A member's random id, which is never reused. It can begin with a name: see `name_of`."""
 
 LOCAL: Final = ""
 """The origin of a request that this member has made itself. No member has this id."""
@@ -45,7 +45,7 @@ ANY_APP: Final = ""
 """The app of a keeper, or of a member whose State has no name. It matches every app."""
 
 Term: TypeAlias = Count
-"""The bits above the lower 52 are the generation: see ``generation_of``."""
+"""The bits above the lower 52 are the generation: see `generation_of`."""
 
 Index: TypeAlias = Count
 """The position of an entry in the log. The first entry has index 1; 0 is before it."""
@@ -64,7 +64,7 @@ RequestId: TypeAlias = Count
 class Role(StrEnum):
     """The role of a member (paper, 5.1). A pre-candidate asks for pre-votes (thesis, 9.6).
 
-    A learner is a follower that does not vote. Only ``Status`` shows it.
+    A learner is a follower that does not vote. Only `Status` shows it.
     """
 
     FOLLOWER = "follower"
@@ -87,15 +87,15 @@ NOOP: Final = 0
 COMMAND: Final = 1
 CONFIGURATION: Final = 2
 SKIPPED: Final = 3
-"""A COMMAND that an operator has skipped (``wraft.core.recovery``). Its commands fail."""
+"""A COMMAND that an operator has skipped (`wraft.core.recovery`). Its commands fail."""
 
 EntryKind: TypeAlias = Literal[0, 1, 2, 3]
 
 
 class Entry(Struct, frozen=True, array_like=True, gc=False):
-    """A log entry. Its kind determines what ``data`` contains; a NOOP has none.
+    """A log entry. Its kind determines what `data` contains; a NOOP has none.
 
-    ``time`` is when the leader appended a COMMAND (``_driver.log_clock``).
+    `time` is when the leader appended a COMMAND (`_driver.log_clock`).
     """
 
     index: Index
@@ -106,7 +106,7 @@ class Entry(Struct, frozen=True, array_like=True, gc=False):
 
 
 class Release(Struct, frozen=True, array_like=True, gc=False):
-    """One version of the code of an app's State (``_release.catalog``).
+    """One version of the code of an app's State (`_release.catalog`).
 
     The hash of the code tells apart releases that two branches made with the same number.
     """
@@ -130,14 +130,14 @@ def name_of(node_id: NodeId) -> str:
     A name outlives the member's storage. The id of a named member is the name, a hyphen and 8
     random hexadecimal digits, like "db1-9c81d2e0". A member that loses its storage restarts with
     the same name and a new id, and the leader lets it replace the old member once that is gone
-    (``Config.replacement_timeout``).
+    (`Config.replacement_timeout`).
     """
     match = _NAMED.fullmatch(node_id)
     return "" if match is None else match[1]
 
 
 KEEPER_PREFIX: Final = "@"
-"""The prefix that distinguishes the id of a keeper (``wraft.core._keeper``) from a member's."""
+"""The prefix that distinguishes the id of a keeper (`wraft.core._keeper`) from a member's."""
 
 
 def is_keeper(node_id: NodeId) -> bool:
@@ -150,21 +150,21 @@ def is_keeper(node_id: NodeId) -> bool:
 GENERATION_BITS: Final = 52
 
 RANDOM_BITS: Final = 28
-"""Once keepers have voted, the lowest bits of a term are random (``extensions.keepers``)."""
+"""Once keepers have voted, the lowest bits of a term are random (`extensions.keepers`)."""
 
 ROUND_MASK: Final = 2**GENERATION_BITS - 2**RANDOM_BITS
 """The bits of a term that count elections above its random part. They are 0 in an ordinary term."""
 
 MAX_TERM_LEAP: Final = 2**48
 """How far a member's term can be behind, within a generation. Where keepers vote, terms grow in
-large steps (``extensions.keepers``), and this allows for a million elections."""
+large steps (`extensions.keepers`), and this allows for a million elections."""
 
 MAX_GENERATION_LEAP: Final = 2**10
 """How many generations a member can miss."""
 
 
 def generation_of(term: Term) -> int:
-    """Return the number of forced recoveries of the cluster (``wraft.core.recovery``)."""
+    """Return the number of forced recoveries of the cluster (`wraft.core.recovery`)."""
     return term >> GENERATION_BITS
 
 
@@ -188,12 +188,12 @@ def next_generation(term: Term) -> Term:
 
 
 def begins_generation(term: Term) -> bool:
-    """Whether this term came from ``next_generation``, and so from a forced recovery."""
+    """Whether this term came from `next_generation`, and so from a forced recovery."""
     return term > 0 and term == generation_of(term) << GENERATION_BITS
 
 
 def is_plausible_term(term: Term, own: Term, *, has_leader: bool = False) -> bool:
-    """Whether a message's term is plausible, given the receiver's term ``own``.
+    """Whether a message's term is plausible, given the receiver's term `own`.
 
     Accepting a bogus term could exhaust the range of terms, or spill into the next generation.
 

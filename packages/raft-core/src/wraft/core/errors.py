@@ -64,14 +64,14 @@ class InvalidState(RaftError, TypeError):
 class NondeterminismError(RaftError, AssertionError):
     """The replicas of a State would differ. The message names the line or field, and the fix.
 
-    Only ``StateChecks`` reports it: the test tools raise it, and a draft logs it.
+    Only `StateChecks` reports it: the test tools raise it, and a draft logs it.
     """
 
 
 class TooLarge(RaftError, ValueError):
     """A command, a message or a reply is too large, and was not proposed or sent.
 
-    The limit is 256 KiB for an encoded command, and 16 KiB for ``Node.send_message``.
+    The limit is 256 KiB for an encoded command, and 16 KiB for `Node.send_message`.
     """
 
 
@@ -82,7 +82,7 @@ class TimedOut(RaftError, TimeoutError):
 class Unavailable(RaftError):
     """The cluster did not confirm the call, so try again later. A web app answers with HTTP 503.
 
-    Nothing was done, unless this is an ``OutcomeUnknown``. In that case, repeat a command only if
+    Nothing was done, unless this is an `OutcomeUnknown`. In that case, repeat a command only if
     it is idempotent.
     """
 
@@ -90,7 +90,7 @@ class Unavailable(RaftError):
 class Overloaded(Unavailable):
     """Too many requests are pending, so nothing was done. Retry when some have finished.
 
-    :param what: what is pending; without a ``limit``, the whole message
+    :param what: what is pending; without a `limit`, the whole message
     """
 
     def __init__(self, what: str, limit: int | None = None) -> None:
@@ -103,19 +103,19 @@ class CommandFailed(RaftError):
 
 
 class Refused(CommandFailed):
-    """Raised by a command to say no: ``raise Refused("This slot is taken.")``.
+    """Raised by a command to say no: `raise Refused("This slot is taken.")`.
 
     The proposer receives an exception of the same class, with the same message. This is a normal
     outcome and is not logged. Any changes that the command made to the state or its timers are
     rolled back. The attributes of a subclass arrive if they are small, and annotated in the class
-    or in ``__init__``. Reading one that did not arrive raises ``AttributeError``.
+    or in `__init__`. Reading one that did not arrive raises `AttributeError`.
     """
 
 
 class QuotaExceeded(CommandFailed):
     """The state has reached its quota, so no member has applied this command.
 
-    Commands that do not make the state larger still work: see ``docs/how_to/quota.md``.
+    Commands that do not make the state larger still work: see `docs/how_to/quota.md`.
     """
 
 
@@ -124,7 +124,7 @@ class QueryFailed(RaftError):
 
 
 class OperationRefused(RaftError):
-    """An administrative request was rejected: see ``Admin`` and ``force_new_cluster``.
+    """An administrative request was rejected: see `Admin` and `force_new_cluster`.
 
     The message says why. The voters and the leader are unchanged, although a membership change may
     leave behind new learners that did not catch up in time.
@@ -138,15 +138,15 @@ class StateFailed(RaftError):
     stores entries, votes and accepts proposals, but serves no reads. Read from another member, and
     restart this one with the newest program to continue where it stopped.
 
-    If no member can apply the log, proposals fail with ``OutcomeUnknown``. They may be applied
-    later, unless an operator skips their entry: see ``docs/how_to/skip_an_entry.md``.
+    If no member can apply the log, proposals fail with `OutcomeUnknown`. They may be applied
+    later, unless an operator skips their entry: see `docs/how_to/skip_an_entry.md`.
     """
 
 
 class NoLeader(Unavailable):
     """No leader was found in time. The command is not applied, or nothing was read.
 
-    ``leader`` is the last known leader, or None.
+    `leader` is the last known leader, or None.
     """
 
     def __init__(self, message: str, leader: str | None = None) -> None:
@@ -160,7 +160,7 @@ class OutcomeUnknown(Unavailable):
 
     The call timed out, the member stopped, or the client's session expired. If the message begins
     with "applied, but", the command was applied, but its result was too large or did not match the
-    return annotation of ``apply``.
+    return annotation of `apply`.
     """
 
 
@@ -178,7 +178,7 @@ class Removed(Stopped):
 class WrongApp(Stopped):
     """The cluster or the journal belongs to another app. The message names both. Nothing changed.
 
-    An app is named after its State class, unless that defines ``app_name: ClassVar[str]``.
+    An app is named after its State class, unless that defines `app_name: ClassVar[str]`.
     This is also raised if a member that expects real data finds a draft, or vice versa.
     """
 
@@ -229,7 +229,7 @@ class UnsupportedVersion(StorageError):
 
 
 class MissingRelease(UnsupportedVersion):
-    """The cluster uses the release ``number`` of the app, and this program cannot run it."""
+    """The cluster uses the release `number` of the app, and this program cannot run it."""
 
     def __init__(self, message: str, number: int = 0) -> None:
         super().__init__(message)

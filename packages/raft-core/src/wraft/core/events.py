@@ -26,14 +26,14 @@ class RoleChanged(Struct, frozen=True):
 
 
 class LeaderChanged(Struct, frozen=True):
-    """The leader has changed. ``leader`` is None if this member knows of no leader."""
+    """The leader has changed. `leader` is None if this member knows of no leader."""
 
     leader: NodeId | None
     term: Term
 
 
 class MembersChanged(Struct, frozen=True):
-    """The membership has changed. During joint consensus, ``outgoing`` are the old voters."""
+    """The membership has changed. During joint consensus, `outgoing` are the old voters."""
 
     voters: tuple[NodeId, ...]
     learners: tuple[NodeId, ...]
@@ -41,32 +41,32 @@ class MembersChanged(Struct, frozen=True):
 
 
 class ConnectionsChanged(Struct, frozen=True):
-    """The set of connected peers has changed; ``peers`` lists all of them."""
+    """The set of connected peers has changed; `peers` lists all of them."""
 
     peers: tuple[NodeId, ...]
 
 
 class SnapshotStored(Struct, frozen=True):
-    """This member has taken or received a snapshot of all entries up to ``index``."""
+    """This member has taken or received a snapshot of all entries up to `index`."""
 
     index: Index
 
 
 class MessagesDropped(Struct, frozen=True):
-    """``count`` more messages were dropped because they were unreadable or exceeded a limit."""
+    """`count` more messages were dropped because they were unreadable or exceeded a limit."""
 
     count: int
 
 
 class PeerIncompatible(Struct, frozen=True):
-    """``peer`` runs an incompatible version. ``message`` says which member to update."""
+    """`peer` runs an incompatible version. `message` says which member to update."""
 
     peer: NodeId
     message: str
 
 
 class NameShared(Struct, frozen=True):
-    """``peer`` is running under the same name as this member (``name_of``).
+    """`peer` is running under the same name as this member (`name_of`).
 
     If either is offline for a while, the other may permanently replace it in the cluster.
     """
@@ -76,9 +76,9 @@ class NameShared(Struct, frozen=True):
 
 
 class OtherClusterFound(Struct, frozen=True):
-    """``peer`` belongs to a different cluster, which the other fields describe.
+    """`peer` belongs to a different cluster, which the other fields describe.
 
-    The two clusters ignore each other: see ``Status.peers.other_clusters``.
+    The two clusters ignore each other: see `Status.peers.other_clusters`.
     """
 
     peer: NodeId
@@ -88,25 +88,25 @@ class OtherClusterFound(Struct, frozen=True):
 
 
 class StorageSlow(Struct, frozen=True):
-    """A write has been in progress for ``seconds``, which is ``Config.election_timeout``."""
+    """A write has been in progress for `seconds`, which is `Config.election_timeout`."""
 
     seconds: float
 
 
 class LaggingChanged(Struct, frozen=True):
-    """``Status.peers.lagging_members`` has changed to ``members``, which may be empty."""
+    """`Status.peers.lagging_members` has changed to `members`, which may be empty."""
 
     members: tuple[NodeId, ...]
 
 
 class MemberRecovering(Struct, frozen=True):
-    """``member`` may have lost acknowledged records, and does not vote until it has recovered."""
+    """`member` may have lost acknowledged records, and does not vote until it has recovered."""
 
     member: NodeId
 
 
 class MemberRecovered(Struct, frozen=True):
-    """``member`` votes again, because it has caught up or is the only member."""
+    """`member` votes again, because it has caught up or is the only member."""
 
     member: NodeId
 
@@ -118,9 +118,9 @@ class ReleaseActivated(Struct, frozen=True):
 
 
 class MemberOutdated(Struct, frozen=True):
-    """``member`` has stopped applying entries until it is restarted with a newer program.
+    """`member` has stopped applying entries until it is restarted with a newer program.
 
-    It still stores entries and votes. ``error`` is the reason, or "" for a remote member.
+    It still stores entries and votes. `error` is the reason, or "" for a remote member.
     """
 
     member: NodeId
@@ -128,7 +128,7 @@ class MemberOutdated(Struct, frozen=True):
 
 
 class Halted(Struct, frozen=True):
-    """This member has stopped. ``error`` is the reason."""
+    """This member has stopped. `error` is the reason."""
 
     error: str
 
@@ -158,9 +158,9 @@ def _members_of(configuration: Configuration) -> MembersChanged:
 
 
 class Changes:
-    """Derives a member's events from what has changed since the last ``poll``.
+    """Derives a member's events from what has changed since the last `poll`.
 
-    If the member starts out recovering, the first ``poll`` reports that too.
+    If the member starts out recovering, the first `poll` reports that too.
     """
 
     def __init__(self, driver: Driver) -> None:

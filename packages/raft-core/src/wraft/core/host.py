@@ -1,6 +1,6 @@
 """The interface for a *host*: a program that runs members for other people's States.
 
-``wraft.web`` and ``wraft.node`` are hosts. An application needs nothing from this module.
+`wraft.web` and `wraft.node` are hosts. An application needs nothing from this module.
 """
 
 import logging
@@ -46,9 +46,9 @@ class _HostsApplyState(Protocol[Command_contra, Result_co]):
 
 
 class Host(Generic[S_co]):
-    """``Node.host``: callbacks instead of tasks, a durable queue, and copies of the state.
+    """`Node.host`: callbacks instead of tasks, a durable queue, and copies of the state.
 
-    Call these methods from the node's thread. Those that need the log raise ``Stopped`` if the node
+    Call these methods from the node's thread. Those that need the log raise `Stopped` if the node
     was never started.
     """
 
@@ -61,7 +61,7 @@ class Host(Generic[S_co]):
         has_queue: bool,
     ) -> None:
         self.wall_clock = wall_clock
-        """This member's own clock. Unlike ``Node.now``, it can go backwards when corrected."""
+        """This member's own clock. Unlike `Node.now`, it can go backwards when corrected."""
         self._started = started
         self._replica = replica
         self._has_queue = has_queue
@@ -69,11 +69,11 @@ class Host(Generic[S_co]):
     def halt(self, error: RaftError) -> None:
         """Stop this member immediately, for example because its storage is gone.
 
-        Its state remains readable. Pending commands fail with ``OutcomeUnknown`` and pending reads
-        with ``error``, whose message becomes ``Status.error``. A member that has already stopped
+        Its state remains readable. Pending commands fail with `OutcomeUnknown` and pending reads
+        with `error`, whose message becomes `Status.error`. A member that has already stopped
         keeps its first error.
 
-        :raises InvalidConfig: ``error`` is not a ``RaftError``
+        :raises InvalidConfig: `error` is not a `RaftError`
         """
         check_type("error", error, RaftError, "a RaftError")
         self._started().halt(error)
@@ -99,11 +99,11 @@ class Host(Generic[S_co]):
     def submit(
         self, command: Any, done: Callable[[Any], None], *, timeout: float | None = None
     ) -> None:
-        """Like ``Node.propose``, with a callback.
+        """Like `Node.propose`, with a callback.
 
-        ``done`` is called once, possibly before this returns. Exceptions from it are logged.
+        `done` is called once, possibly before this returns. Exceptions from it are logged.
 
-        :raises Overloaded, TooLarge, StateFailed, Stopped, InvalidConfig: ``done`` is not called
+        :raises Overloaded, TooLarge, StateFailed, Stopped, InvalidConfig: `done` is not called
         """
         driver = self._started()
         codec = driver.machine.codec
@@ -127,12 +127,12 @@ class Host(Generic[S_co]):
     def submit_read(
         self, done: Callable[[S_co | RaftError], None], *, timeout: float | None = None
     ) -> None:
-        """Like ``Node.read``, with a callback.
+        """Like `Node.read`, with a callback.
 
-        ``done`` is called once, possibly before this returns, with either a ``RaftError`` or
-        ``Node.state``, which is not copied. Exceptions from it are logged.
+        `done` is called once, possibly before this returns, with either a `RaftError` or
+        `Node.state`, which is not copied. Exceptions from it are logged.
 
-        :raises Overloaded, Stopped: ``done`` is not called
+        :raises Overloaded, Stopped: `done` is not called
         """
         driver = self._started()
 
@@ -176,20 +176,20 @@ class Host(Generic[S_co]):
         sender: str = "",
         is_owner: bool = False,
     ) -> QueuedCommand:
-        """Queue ``command``, to be applied exactly once as soon as a majority is available.
+        """Queue `command`, to be applied exactly once as soon as a majority is available.
 
         Queued commands have no timeout and are applied in order. If the
-        node has a ``queue``, they survive a restart, and the node accepts them even after it has
+        node has a `queue`, they survive a restart, and the node accepts them even after it has
         halted, for example because its journal is full. They then wait for the next start.
 
         :param done: called once, possibly before this returns: with the result when this member has
-            applied the command, or with ``CommandFailed`` or
-            ``OutcomeUnknown``. Not called if the member stops first. Its exceptions are logged
-        :param sender: ``Context.sender``, instead of this member's id; stored with the command
-        :param is_owner: ``Context.is_owner``; stored with the command
-        :raises Overloaded, TooLarge, Stopped, InvalidConfig: see ``Node.propose``
-        :raises StorageFailed: the ``queue`` could not store the command; it is not applied
-        :raises InvalidConfig: ``sender`` is too long, or ``is_owner`` is not a bool
+            applied the command, or with `CommandFailed` or
+            `OutcomeUnknown`. Not called if the member stops first. Its exceptions are logged
+        :param sender: `Context.sender`, instead of this member's id; stored with the command
+        :param is_owner: `Context.is_owner`; stored with the command
+        :raises Overloaded, TooLarge, Stopped, InvalidConfig: see `Node.propose`
+        :raises StorageFailed: the `queue` could not store the command; it is not applied
+        :raises InvalidConfig: `sender` is too long, or `is_owner` is not a bool
         """
         check_flag("is_owner", is_owner)
         if sender:
@@ -204,22 +204,22 @@ class Host(Generic[S_co]):
 
     @property
     def queued(self) -> tuple[QueuedCommand, ...]:
-        """The commands from ``enqueue`` that are pending or were refused, in order.
+        """The commands from `enqueue` that are pending or were refused, in order.
 
         This includes commands from before a restart, unless replaying the stored log has applied
-        them. Set their ``done`` to receive their results.
+        them. Set their `done` to receive their results.
         """
         return tuple(self._started().requests.queue.commands.values())
 
     def discard(self, item: QueuedCommand) -> None:
-        """Remove a refused command from ``queued``. Has no effect on a pending command."""
+        """Remove a refused command from `queued`. Has no effect on a pending command."""
         self._started().requests.queue.discard(item)
 
     # --- copies of the state -------------------------------------------------------------------
 
     @property
     def contents(self) -> Contents:
-        """A copy of the state with its timers and metadata, for ``prepare_bootstrap``."""
+        """A copy of the state with its timers and metadata, for `prepare_bootstrap`."""
         driver = self._started()
         self._replica.migrate()
         machine = driver.machine
@@ -227,7 +227,7 @@ class Host(Generic[S_co]):
         return Contents(machine.programs.own.copy_state(), machine.timeline.copy(), metadata)
 
     def salvage(self) -> tuple[Contents, tuple[QueuedCommand, ...]]:
-        """Return ``contents`` with the whole log applied, and the queued commands that it lacks.
+        """Return `contents` with the whole log applied, and the queued commands that it lacks.
 
         Use this before abandoning a journal: entries that this member does not know to be committed
         may have been acknowledged. It also works after an error has stopped the member.
@@ -247,7 +247,7 @@ class Host(Generic[S_co]):
     def query(
         self, query: Callable[[Any], T], call_slow: Callable[[Callable[[], Any]], Any] = call
     ) -> T:
-        """Return ``query(node.state)``, or the active release's answer if that has the same form.
+        """Return `query(node.state)`, or the active release's answer if that has the same form.
 
         :param call_slow: calls the function that gets the state, if that may have to migrate it
         """

@@ -1,6 +1,6 @@
 """The protocols that you can implement: Transport, Storage and State.
 
-They are structural, so a class needs only the right methods. ``wraft.testing.conformance`` has a
+They are structural, so a class needs only the right methods. `wraft.testing.conformance` has a
 test suite for each. The smaller protocols that follow each one are optional extensions.
 """
 
@@ -20,7 +20,7 @@ Result_co = TypeVar("Result_co", covariant=True)
 if TYPE_CHECKING:
     import typing_extensions
 
-    # A State with ``@command`` gives a type checker nothing to infer them from.
+    # A State with `@command` gives a type checker nothing to infer them from.
     Command = typing_extensions.TypeVar("Command", default=Any)
     Result = typing_extensions.TypeVar("Result", default=Any)
 else:
@@ -37,15 +37,15 @@ class Transport(Protocol):
     A slow or frozen peer must not hinder the others, so peers must not share the limit of a send
     buffer or wait for each other's handshakes.
 
-    ``TransportConformance`` checks this by cutting and stalling the Python sockets that
+    `TransportConformance` checks this by cutting and stalling the Python sockets that
     a transport opens. It cannot reach the connections of a C library, uvloop or a browser.
 
     A transport that runs where the member may leave at any time, such as in a browser window, sets
-    the attribute ``is_transient = True``. See ``Config.voter_priority``.
+    the attribute `is_transient = True`. See `Config.voter_priority`.
     """
 
     max_payload: int
-    """The size in bytes of the largest payload that ``send`` accepts. A ``Node`` needs at least
+    """The size in bytes of the largest payload that `send` accepts. A `Node` needs at least
     272 KiB, so a transport with smaller packets must split and reassemble messages."""
 
     async def start(
@@ -54,12 +54,12 @@ class Transport(Protocol):
         deliver: Callable[[NodeId, bytes], None],
         peers_changed: Callable[[frozenset[NodeId]], None],
     ) -> None:
-        """Connect as the member ``node_id``, without waiting for peers. Called once.
+        """Connect as the member `node_id`, without waiting for peers. Called once.
 
-        Both callbacks must be called on the event loop's thread, and never from within ``send``.
+        Both callbacks must be called on the event loop's thread, and never from within `send`.
 
         :param node_id: usually 16 hexadecimal digits, or a name such as "db1-9c81d2e0". Raise
-            ``ValueError`` for any other id that the transport cannot carry
+            `ValueError` for any other id that the transport cannot carry
         :param deliver: call this with the sender and payload of each message. Members trust the
             sender's id, so the transport must authenticate it
         :param peers_changed: call this with the set of connected peers whenever it changes
@@ -72,14 +72,14 @@ class Transport(Protocol):
         That includes a peer that is not connected, and a full send buffer. Limit that buffer, so
         that a slow peer cannot exhaust the memory.
 
-        :raises ValueError: the payload is larger than ``max_payload``
+        :raises ValueError: the payload is larger than `max_payload`
         """
         ...
 
     async def stop(self) -> None:
         """Disconnect, and end all tasks and threads. No callback may be called afterwards.
 
-        This must be idempotent, and must work without ``start``.
+        This must be idempotent, and must work without `start`.
         """
         ...
 
@@ -89,25 +89,25 @@ class FencingTransport(Protocol):
     """A Transport that detects when a member runs twice, from clones of one journal.
 
     Both incarnations have the same id. Peers must listen only to the one that was started last
-    (``docs/explanation/incarnations.md``).
+    (`docs/explanation/incarnations.md`).
     """
 
     def set_incarnation(
         self, number: int, nonces: tuple[str, ...], superseded: Callable[[], None]
     ) -> None:
-        """Identify this start of the member. Called once, before ``start``.
+        """Identify this start of the member. Called once, before `start`.
 
         The callback stops the member permanently, so base it only on what a member says over an
         authenticated connection, never on a message that could be replayed. Call it on the event
-        loop's thread, and never from within ``send``.
+        loop's thread, and never from within `send`.
 
         :param number: increases with each start from a journal; clones may have the same number
         :param nonces: random identifiers (16 hexadecimal digits each) of the journal's latest
             starts, ending with this one
         :param superseded: call this if a newer incarnation of this member is running, if an older
             one was still running after this one started, or if an older one's nonce differs from
-            the one that ``nonces`` has for its number. A peer that knows of an older incarnation
-            must report it before any other message. One that predates ``nonces`` proves nothing
+            the one that `nonces` has for its number. A peer that knows of an older incarnation
+            must report it before any other message. One that predates `nonces` proves nothing
         """
         ...
 
@@ -122,7 +122,7 @@ class SelectiveTransport(Protocol):
     def choose_peers(self, needed: frozenset[NodeId] | None, *, accept_others: bool) -> None:
         """Limit the connections. Two members connect if either needs the other and both accept.
 
-        Called before ``start``, and whenever the membership or the leader changes. If none of these
+        Called before `start`, and whenever the membership or the leader changes. If none of these
         peers is connected for a while, connect to all peers, because the list may be stale.
 
         :param needed: the peers that this member needs, or None for all
@@ -135,11 +135,11 @@ class SelectiveTransport(Protocol):
 
 
 class Journal(Struct):
-    """What ``Storage.load`` returns.
+    """What `Storage.load` returns.
 
     Only a lossy storage sets the last two fields. Such a storage may lose its newest unsynced
     records in a crash, provided that what remains is an earlier state of the same journal.
-    ``docs/explanation/durability.md`` describes how to detect the loss.
+    `docs/explanation/durability.md` describes how to detect the loss.
 
     :raises InvalidConfig: a value has the wrong type
     """
@@ -150,13 +150,13 @@ class Journal(Struct):
     """The latest checkpoint."""
     may_tear: bool = False
     """Whether a crash can leave the last record incomplete, as in a file (a torn write). Such a
-    storage must be a ``TearingStorage``."""
+    storage must be a `TearingStorage`."""
     unclean_shutdown: bool = False
     """Whether acknowledged records may be missing. It must stay True in later loads until a synced
     record, appended after such a load, is durable. After that, the journal records the loss.
     """
     last_synced: bytes | None = None
-    """The newest record appended with ``sync=True``, even if ``records`` contains it."""
+    """The newest record appended with `sync=True`, even if `records` contains it."""
 
     def __post_init__(self) -> None:
         records: object = self.records
@@ -175,11 +175,11 @@ class Journal(Struct):
 class Storage(Protocol):
     """Persists a member's journal: a checkpoint and a sequence of records, all opaque bytes.
 
-    The member calls ``load`` first and ``close`` last.
+    The member calls `load` first and `close` last.
 
     Two optional attributes tell the leader how suitable the member is as a voter. Set
-    ``is_volatile = True`` if the data ends with the process (``Config.is_volatile``), and
-    ``is_transient = True`` if the member may leave at any time (``Config.voter_priority``).
+    `is_volatile = True` if the data ends with the process (`Config.is_volatile`), and
+    `is_transient = True` if the member may leave at any time (`Config.voter_priority`).
     """
 
     async def load(self) -> Journal:
@@ -195,31 +195,31 @@ class Storage(Protocol):
     ) -> None:
         """Store a record after all earlier ones.
 
-        Call ``done(None)`` once the record is durable, either before returning or later on the
+        Call `done(None)` once the record is durable, either before returning or later on the
         event loop's thread. Callbacks must run in the order of the calls. If the record cannot be
-        stored, call ``done(error)``, store no part of it, and reject all later records and
+        stored, call `done(error)`, store no part of it, and reject all later records and
         checkpoints, because a journal must have no gaps. This includes those that are already
         queued, and a rejection must wait for earlier callbacks. Earlier records must stay intact.
 
         :param sync: the record contains a new term, vote or configuration. A lossy storage must
-            make it durable before it calls ``done``
+            make it durable before it calls `done`
         """
         ...
 
     def checkpoint(self, record: bytes, done: Callable[[Exception | None], None]) -> None:
-        """Replace everything stored so far with ``record``, atomically.
+        """Replace everything stored so far with `record`, atomically.
 
         After a crash the storage must have either all of the old journal or the new checkpoint.
-        Call ``done`` as for ``append``. The term and vote in a checkpoint have already been written
+        Call `done` as for `append`. The term and vote in a checkpoint have already been written
         in a synced record.
         """
         ...
 
     async def close(self) -> None:
-        """Release all resources. No ``done`` of an earlier write may be called afterwards.
+        """Release all resources. No `done` of an earlier write may be called afterwards.
 
-        This must be idempotent, and must work without ``load``. A program may call it while the
-        member is still running, so reject later records with ``done(error)``. Once ``close`` has
+        This must be idempotent, and must work without `load`. A program may call it while the
+        member is still running, so reject later records with `done(error)`. Once `close` has
         been called, such a rejection need not wait for the callbacks of earlier writes.
         """
         ...
@@ -230,7 +230,7 @@ class TearingStorage(Protocol):
     """A Storage in which a crash can leave the last record incomplete."""
 
     def drop_last(self) -> None:
-        """Remove the last record that ``load`` returned, which the member found to be torn."""
+        """Remove the last record that `load` returned, which the member found to be torn."""
         ...
 
 
@@ -243,7 +243,7 @@ class BoundedStorage(Protocol):
         ...
 
     def can_store_checkpoint(self, size: int) -> bool:
-        """Whether a checkpoint of ``size`` bytes certainly fits now.
+        """Whether a checkpoint of `size` bytes certainly fits now.
 
         The member asks first, because it would have to stop if the storage rejected one.
         """
@@ -251,12 +251,12 @@ class BoundedStorage(Protocol):
 
 
 class QueueStorage(Protocol):
-    """Stores the commands of ``Host.enqueue`` by number, separately from the journal.
+    """Stores the commands of `Host.enqueue` by number, separately from the journal.
 
     A change must be durable when the call returns. A lossy storage may lose the newest changes in a
     crash, and with them the latest commands. If one of those was already sent, it may still be
     applied, even after later ones. No command is applied twice, unless 256 other clients have
-    written before the restart. A ``dict`` is a valid, in-memory QueueStorage.
+    written before the restart. A `dict` is a valid, in-memory QueueStorage.
     """
 
     def items(self) -> Iterable[tuple[int, bytes]]:
@@ -276,23 +276,23 @@ class QueueStorage(Protocol):
 
 
 class ApplyState(Protocol[Command_contra, Result_co]):
-    """The low-level hook beneath ``@command``: one method for all of your own command types."""
+    """The low-level hook beneath `@command`: one method for all of your own command types."""
 
     def apply(self, command: Command_contra, context: Context, /) -> Result_co:
         """Change the state and return a result.
 
         This must be deterministic: the same commands in the same order must produce the same state
         and results on every member, and after every restart. Do not use clocks, random numbers or
-        I/O; ``context`` provides the time and random numbers.
+        I/O; `context` provides the time and random numbers.
 
-        If it raises an exception, its changes are rolled back, and the caller of ``Node.propose``
-        gets ``Refused`` or ``CommandFailed``.
+        If it raises an exception, its changes are rolled back, and the caller of `Node.propose`
+        gets `Refused` or `CommandFailed`.
 
-        ``MemoryError`` and ``RecursionError`` are not treated as results, because they depend on
-        the machine and the Python version. The member stops applying entries (``StateFailed``) and
-        retries after a restart. If no member can apply a command, including when ``apply`` hangs or
+        `MemoryError` and `RecursionError` are not treated as results, because they depend on
+        the machine and the Python version. The member stops applying entries (`StateFailed`) and
+        retries after a restart. If no member can apply a command, including when `apply` hangs or
         kills the process, the cluster is blocked until an operator skips it
-        (``docs/how_to/skip_an_entry.md``).
+        (`docs/how_to/skip_an_entry.md`).
 
         Annotate the command and the result with types that msgspec can encode.
         """
@@ -300,7 +300,7 @@ class ApplyState(Protocol[Command_contra, Result_co]):
 
 
 class HasApplyState(Protocol[Command_contra, Result_co]):
-    """Annotates ``self`` in the overloads that take their types from the State's ``apply``."""
+    """Annotates `self` in the overloads that take their types from the State's `apply`."""
 
     @property
     def state(self) -> ApplyState[Command_contra, Result_co]: ...
@@ -310,7 +310,7 @@ class HasApplyState(Protocol[Command_contra, Result_co]):
 class RecoveryAwareState(Protocol):
     """A State that is notified when its cluster is recovered from a backup or a survivor.
 
-    Such a recovery can lose commands (``wraft.core.recovery``), so a State that issues
+    Such a recovery can lose commands (`wraft.core.recovery`), so a State that issues
     increasing numbers, such as fencing tokens, could otherwise issue the same number twice.
     """
 
@@ -326,7 +326,7 @@ class RecoveryAwareState(Protocol):
 
 @runtime_checkable
 class SizedState(Protocol):
-    """A State that stops growing at the quota (``docs/how_to/quota.md``).
+    """A State that stops growing at the quota (`docs/how_to/quota.md`).
 
     Other States only raise the quota alarm, when their snapshot is too large. Both methods must be
     deterministic and free of side effects.
@@ -336,29 +336,29 @@ class SizedState(Protocol):
         """Return the approximate size of a snapshot, in bytes.
 
         Called for every log entry, so keep a running total instead of measuring. As long as it
-        raises an exception, the State is treated as if it were not a ``SizedState``.
+        raises an exception, the State is treated as if it were not a `SizedState`.
         """
         ...
 
     def grows_with(self, command: Any, /) -> bool:
         """Whether this command would make the state larger. Called only at the quota.
 
-        If so, it is not applied, and its caller gets ``QuotaExceeded``.
+        If so, it is not applied, and its caller gets `QuotaExceeded`.
         """
         ...
 
 
 @runtime_checkable
 class ComparedState(Protocol):
-    """A State that defines what members compare (``docs/explanation/corruption.md``).
+    """A State that defines what members compare (`docs/explanation/corruption.md`).
 
-    By default, members compare the fields of a State; a ``SnapshotState`` is not compared at all.
+    By default, members compare the fields of a State; a `SnapshotState` is not compared at all.
     """
 
     def compared(self) -> object:
         """Return a value that msgspec can encode, and that is equal for equal states.
 
-        Order is ignored in sets, but matters in dicts. ``self.snapshot()`` will do if equal states
+        Order is ignored in sets, but matters in dicts. `self.snapshot()` will do if equal states
         always produce equal bytes. This must not change the state.
         """
         ...
@@ -366,16 +366,16 @@ class ComparedState(Protocol):
 
 @runtime_checkable
 class SnapshotState(Protocol):
-    """A State that defines what its snapshots contain. Make it a ``ComparedState``, too."""
+    """A State that defines what its snapshots contain. Make it a `ComparedState`, too."""
 
     def snapshot(self) -> bytes:
-        """Return everything that ``apply`` depends on. Equal states should yield equal bytes."""
+        """Return everything that `apply` depends on. Equal states should yield equal bytes."""
         ...
 
     def restore(self, data: bytes) -> None:
-        """Replace the whole state with one that ``snapshot`` returned.
+        """Replace the whole state with one that `snapshot` returned.
 
-        Raise an exception with a clear message if the format of ``data`` is unknown: the member
+        Raise an exception with a clear message if the format of `data` is unknown: the member
         then stops.
         """
         ...
@@ -386,10 +386,10 @@ class _Dataclass(Protocol):
 
 
 State: TypeAlias = ApplyState[Any, Any] | Struct | _Dataclass | SnapshotState
-"""The replicated state machine: an object with ``@command`` methods, or with ``apply``.
+"""The replicated state machine: an object with `@command` methods, or with `apply`.
 
-Its snapshots contain the fields of a ``msgspec.Struct`` or a dataclass. Any other State must also
-be a ``SnapshotState``. To change its code while a cluster runs, see ``docs/how_to/updates.md``.
+Its snapshots contain the fields of a `msgspec.Struct` or a dataclass. Any other State must also
+be a `SnapshotState`. To change its code while a cluster runs, see `docs/how_to/updates.md`.
 """
 
 S_co = TypeVar("S_co", bound=State, covariant=True)

@@ -1,6 +1,6 @@
 """An in-memory network and storage, for tests, examples and benchmarks in one process.
 
-They never fail spontaneously; use ``wraft.testing`` to simulate faults.
+They never fail spontaneously; use `wraft.testing` to simulate faults.
 """
 
 import asyncio
@@ -23,7 +23,7 @@ _BATCH: Final = 256
 class MemoryNetwork:
     """Connects members that run on one event loop (asyncio).
 
-    Messages arrive once and in order. All started members are connected until ``disconnect``.
+    Messages arrive once and in order. All started members are connected until `disconnect`.
     """
 
     def __init__(self) -> None:
@@ -35,7 +35,7 @@ class MemoryNetwork:
     def transport(self, *, max_payload: int = 1024 * 1024) -> "MemoryTransport":
         """Create the transport for one member.
 
-        :param max_payload: see ``Transport.max_payload``
+        :param max_payload: see `Transport.max_payload`
         :raises InvalidConfig: it is not a positive integer
         """
         check_number("max_payload", max_payload, whole=True)
@@ -44,7 +44,7 @@ class MemoryNetwork:
     def disconnect(self, one: NodeId, other: NodeId) -> None:
         """Disconnect two members. Messages in flight between them are lost.
 
-        :raises InvalidConfig: ``one`` or ``other`` is not an id, but for example a ``Node``
+        :raises InvalidConfig: `one` or `other` is not an id, but for example a `Node`
         """
         check_node_id(one, "one")
         check_node_id(other, "other")
@@ -52,7 +52,7 @@ class MemoryNetwork:
         self._notify((one, other))
 
     def connect(self, one: NodeId, other: NodeId) -> None:
-        """Undo ``disconnect``."""
+        """Undo `disconnect`."""
         self._disconnected.discard(frozenset((one, other)))
         self._notify((one, other))
 
@@ -111,7 +111,7 @@ class MemoryNetwork:
 
 
 class MemoryTransport:
-    """The ``Transport`` of one member, created by ``MemoryNetwork.transport``."""
+    """The `Transport` of one member, created by `MemoryNetwork.transport`."""
 
     def __init__(self, network: MemoryNetwork, max_payload: int) -> None:
         self.max_payload = max_payload
@@ -122,7 +122,10 @@ class MemoryTransport:
         self._peers: frozenset[NodeId] = frozenset()
 
     async def start(self, node_id: NodeId, deliver: Deliver, peers_changed: PeersChanged) -> None:
-        """:raises RuntimeError: this transport, or another one of this member, is started"""
+        """Join the network as this member.
+
+        :raises RuntimeError: this transport, or another one of this member, is started
+        """
         if self._node_id is not None:
             raise RuntimeError(f"this transport already serves member {self._node_id}")
         self._network._start(self, node_id)  # noqa: SLF001 - network and transports belong together
@@ -132,7 +135,10 @@ class MemoryTransport:
         self._peers = frozenset()
 
     def send(self, peer: NodeId, payload: bytes) -> bool:
-        """:raises ValueError: the payload is larger than ``max_payload``"""
+        """Queue a payload for a peer, and return whether it was accepted.
+
+        :raises ValueError: the payload is larger than `max_payload`
+        """
         if len(payload) > self.max_payload:
             raise ValueError(f"payload of {len(payload)} bytes, the limit is {self.max_payload}")
         if self._node_id is None or peer == self._node_id:
@@ -162,19 +168,19 @@ class MemoryTransport:
 
 
 class MemoryStorage:
-    """A ``Storage`` that keeps its journal as long as this object exists.
+    """A `Storage` that keeps its journal as long as this object exists.
 
-    To restart a member, pass the same object to the next node. It is also a ``TearingStorage`` and
-    a ``BoundedStorage``.
+    To restart a member, pass the same object to the next node. It is also a `TearingStorage` and
+    a `BoundedStorage`.
 
-    :param may_tear: see ``Journal.may_tear``
+    :param may_tear: see `Journal.may_tear`
     :param quota: the capacity in bytes, or None for no limit. It can be changed at any time. After
-        a write is rejected, all writes fail until the next ``load``
+        a write is rejected, all writes fail until the next `load`
     :raises InvalidConfig: an argument has a wrong type or value
     """
 
     is_volatile = True
-    """The data ends with the process; see ``Config.is_volatile``."""
+    """The data ends with the process; see `Config.is_volatile`."""
 
     def __init__(self, *, may_tear: bool = False, quota: int | None = None) -> None:
         check_flag("may_tear", may_tear)
@@ -217,7 +223,7 @@ class MemoryStorage:
         self.records.pop()
 
     async def close(self) -> None:
-        """Reject writes until the next ``load``."""
+        """Reject writes until the next `load`."""
         self._error = _not_open()
 
     def _accepts(self, size: int) -> bool:

@@ -3,7 +3,7 @@
 This is the last resort when a majority of the voters is permanently lost, or when no member can
 apply an entry. Skipping an entry changes the survivor's log, but replicas cannot diverge: any
 members that applied the entry belong to an earlier generation, and new members get the changed log.
-Nothing here applies entries, so it does not matter how ``State.apply`` fails.
+Nothing here applies entries, so it does not matter how `State.apply` fails.
 """
 
 import logging
@@ -54,7 +54,7 @@ the original, or an old member that remembers one of those would stop it as a cl
 
 
 class NewCluster(Struct, frozen=True):
-    """The result of ``force_new_cluster``. All entries up to ``last_index`` were kept."""
+    """The result of `force_new_cluster`. All entries up to `last_index` were kept."""
 
     node_id: NodeId
     generation: int
@@ -71,7 +71,7 @@ class NewCluster(Struct, frozen=True):
 class Survivor(Struct, frozen=True):
     """A summary of a survivor's data.
 
-    Choose the survivor with the highest ``last_term``, breaking ties by ``last_index``.
+    Choose the survivor with the highest `last_term`, breaking ties by `last_index`.
     """
 
     node_id: NodeId
@@ -93,9 +93,9 @@ async def survey(storage: Storage, node_id: NodeId, *, skip: Collection[Index] =
     """Return what could be recovered from a member, without changing anything.
 
     :param storage: the unloaded storage of a stopped member; it is closed on return
-    :param skip: as for ``force_new_cluster``
+    :param skip: as for `force_new_cluster`
     :raises OperationRefused: there is nothing to recover, or an entry cannot be skipped
-    :raises StorageError, UnsupportedVersion: as for ``force_new_cluster``
+    :raises StorageError, UnsupportedVersion: as for `force_new_cluster`
     """
     restored = await _read(storage, node_id)
     configuration = _recoverable_configuration(restored)
@@ -116,8 +116,8 @@ async def log_end(storage: Storage, node_id: NodeId) -> tuple[Term, Index]:
     """Return the term and index of a member's last entry, without changing anything.
 
     A log with a higher pair may have committed entries that one with a lower pair lacks (paper,
-    5.4.1). Trailing entries appended by ``force_new_cluster`` are ignored. ``storage`` and the
-    errors are as for ``has_more_than``.
+    5.4.1). Trailing entries appended by `force_new_cluster` are ignored. `storage` and the
+    errors are as for `has_more_than`.
     """
     return _log_end(await _read(storage, node_id))
 
@@ -125,9 +125,9 @@ async def log_end(storage: Storage, node_id: NodeId) -> tuple[Term, Index]:
 async def has_more_than(storage: Storage, node_id: NodeId, survivor: tuple[Term, Index]) -> bool:
     """Whether a member may have a committed command that a survivor lacks. This only reads.
 
-    :param storage: as for ``survey``
-    :param survivor: the survivor's ``log_end``
-    :raises StorageError, UnsupportedVersion: as for ``force_new_cluster``
+    :param storage: as for `survey`
+    :param survivor: the survivor's `log_end`
+    :raises StorageError, UnsupportedVersion: as for `force_new_cluster`
     """
     restored = await _read(storage, node_id)
     if _log_end(restored) <= survivor:
@@ -170,17 +170,17 @@ async def force_new_cluster(
     """Create a new cluster from this journal's data, with its member as the only voter.
 
     Use this only if more voters are lost than the cluster tolerates, or if so many are recovering
-    (``Status.recovery.recovering_members``) that no leader can be elected. The only other use is to
-    ``skip`` an entry. While there is a leader, use ``Admin.change_members`` instead, which loses
+    (`Status.recovery.recovering_members`) that no leader can be elected. The only other use is to
+    `skip` an entry. While there is a leader, use `Admin.change_members` instead, which loses
     nothing.
 
-    1. Stop all members. If several survive, choose the one with the most data (``survey``).
+    1. Stop all members. If several survive, choose the one with the most data (`survey`).
     2. Call this with its storage. It writes one record and logs a warning.
-    3. Start the survivor as usual, without ``bootstrap``. It becomes the leader immediately.
+    3. Start the survivor as usual, without `bootstrap`. It becomes the leader immediately.
     4. Start all other members with empty storages and new ids, so that they join.
 
     Commands that only the lost members acknowledged may be lost. Conversely, every entry in this
-    journal becomes committed, even if its proposer got no reply. A ``RecoveryAwareState`` is
+    journal becomes committed, even if its proposer got no reply. A `RecoveryAwareState` is
     notified, so that it can avoid reissuing numbers that the lost commands handed out.
 
     The other members must never run again with their old journals: together they still have a
@@ -190,13 +190,13 @@ async def force_new_cluster(
 
     :param storage: the survivor's storage, not yet loaded; it is closed on return
     :param others_are_lost: pass True to confirm that you have read this
-    :param now: seconds since 1970, for a ``RecoveryAwareState`` and to tell two recoveries from one
+    :param now: seconds since 1970, for a `RecoveryAwareState` and to tell two recoveries from one
         journal apart. Defaults to this machine's clock
-    :param skip: entries that no member can apply (``Status.state.stuck_entry``). All their commands
-        fail with ``CommandFailed``, even if retried. Skipping an entry without commands drops the
+    :param skip: entries that no member can apply (`Status.state.stuck_entry`). All their commands
+        fail with `CommandFailed`, even if retried. Skipping an entry without commands drops the
         timers that were due. Later entries are applied as usual
-    :param await_voters: as for ``Admin.bootstrap``, if several members voted in the old cluster
-    :param by: who requested this, as for ``Admin``
+    :param await_voters: as for `Admin.bootstrap`, if several members voted in the old cluster
+    :param by: who requested this, as for `Admin`
     :raises OperationRefused: not confirmed, there is nothing to recover, or an entry cannot be
         skipped; nothing was changed
     :raises StorageError: the journal is damaged, belongs to another member, or cannot be written
@@ -295,7 +295,10 @@ def _commands(entry: Entry) -> tuple[bytes, ...]:
 
 
 def _entry_to_skip(restored: Restored, index: Index) -> Entry:
-    """:raises OperationRefused: this member cannot skip it"""
+    """Return the entry that an operator wants to skip.
+
+    :raises OperationRefused: this member cannot skip it
+    """
     member = restored.node_id
     last = restored.base_index + len(restored.entries)
     if not 0 < index <= last:
@@ -330,12 +333,23 @@ def _record(restored: Restored, term: Term, entries: tuple[Entry, ...]) -> bytes
         start=before.start + _SKIPPED_STARTS,
     )
     return encode_record(
-        Step(sequence=sequence, term=term, voted_for=restored.node_id, truncate_from=truncate_from, entries=entries, commit_index=commit_index, incarnation=incarnation)
+        Step(
+            sequence=sequence,
+            term=term,
+            voted_for=restored.node_id,
+            truncate_from=truncate_from,
+            entries=entries,
+            commit_index=commit_index,
+            incarnation=incarnation,
+        )
     )
 
 
 def _recoverable_configuration(restored: Restored) -> Configuration:
-    """:raises OperationRefused: this member has nothing to recover, or must not be recovered"""
+    """Return the configuration from which a forced recovery starts.
+
+    :raises OperationRefused: this member has nothing to recover, or must not be recovered
+    """
     node_id = restored.node_id
     configuration = latest_configuration(restored)
     if not configuration.voters:
@@ -368,18 +382,18 @@ async def restore_backup(
 ) -> NewCluster:
     """Create a new cluster from a backup, by writing the journal of its only voter.
 
-    Start that member without ``bootstrap``, and the others with empty storage. The new cluster has
+    Start that member without `bootstrap`, and the others with empty storage. The new cluster has
     its own id, so it and the old cluster ignore each other. To the State and to clients, this looks
-    like a forced recovery. See ``force_new_cluster``, also for ``await_voters`` and ``by``.
+    like a forced recovery. See `force_new_cluster`, also for `await_voters` and `by`.
 
-    :param backup: the result of ``Admin.backup``
+    :param backup: the result of `Admin.backup`
     :param open_storage: returns the member's empty storage, not yet loaded, and is called several
         times. After an error or a crash, discard the storage
     :param promote: a new State. The backup must be a draft's, and the new cluster is real, with
         this State's code as its release. It keeps the data and the timers, but not the tokens
     :raises OperationRefused: the storage is not empty, or there is no draft to promote; nothing was
         changed
-    :raises InvalidState, WrongApp: ``promote`` cannot take over the data; nothing was changed
+    :raises InvalidState, WrongApp: `promote` cannot take over the data; nothing was changed
     :raises UnsupportedVersion: this version cannot read the backup; nothing was changed
     :raises StorageError: the journal cannot be written
     """

@@ -52,7 +52,7 @@ class PeerStatus(Struct, frozen=True):
 
 
 class PeerLogSummary(Struct, frozen=True):
-    """Where a peer reports that its log ends. See ``Status`` and ``LogStatus``."""
+    """Where a peer reports that its log ends. See `Status` and `LogStatus`."""
 
     last_log_index: Index
     last_log_term: Term
@@ -82,7 +82,7 @@ class LogStatus(Struct, frozen=True, kw_only=True):
 
 
 class ConfigurationStatus(Struct, frozen=True, kw_only=True):
-    """The details of the membership, beyond ``Status.voters`` and ``Status.learners``."""
+    """The details of the membership, beyond `Status.voters` and `Status.learners`."""
 
     index: Index = 0
     """The index of the entry that holds the current configuration."""
@@ -104,17 +104,17 @@ class PeersStatus(Struct, frozen=True, kw_only=True):
     progress: dict[NodeId, PeerStatus] = {}
     """Each follower's progress. Empty unless this member is the leader."""
     lagging_members: tuple[NodeId, ...] = ()
-    """Connected voters that are more than ``Config.storage_timeout`` behind, usually because of a
+    """Connected voters that are more than `Config.storage_timeout` behind, usually because of a
     stalled disk. The leader reports them to all members."""
     voter_priorities: dict[NodeId, int] = {}
-    """The ``Config.voter_priority`` of this member and of each peer that has reported one, or
-    0 for a volatile member (``Config.is_volatile``)."""
+    """The `Config.voter_priority` of this member and of each peer that has reported one, or
+    0 for a volatile member (`Config.is_volatile`)."""
     incompatible: dict[NodeId, str] = {}
     """Connected peers with an incompatible version, and a message on which member to update."""
     in_cluster: tuple[NodeId, ...] = ()
     """While this member has no cluster: the connected peers that do, whose leader it waits for."""
     incomplete_keepers: tuple[NodeId, ...] = ()
-    """The keepers in ``in_cluster`` whose copy is unusable until a member finishes storing it."""
+    """The keepers in `in_cluster` whose copy is unusable until a member finishes storing it."""
     other_clusters: dict[NodeId, OtherCluster] = {}
     """Connected peers that belong to a different cluster, with a summary of it. The two clusters
     ignore each other. To resolve this, stop the members of one and rejoin them with empty
@@ -127,13 +127,13 @@ class RecoveryStatus(Struct, frozen=True, kw_only=True):
     recovering_members: tuple[NodeId, ...] = ()
     """All members known to be recovering. No leader can be elected unless the remaining voters form
     a majority: more members must return, or an operator must force a recovery from a survivor
-    (``wraft.core.recovery``)."""
+    (`wraft.core.recovery`)."""
     recovered_alone: bool = False
     """Whether this member started out recovering, but continued because it is the only member."""
     log_summaries: dict[NodeId, PeerLogSummary] = {}
-    """The replies to ``Admin.survey_logs``, while there is no leader."""
+    """The replies to `Admin.survey_logs`, while there is no leader."""
     removed_by_recovery: bool = False
-    """Whether this member is ``Removed`` because another member forced a new cluster."""
+    """Whether this member is `Removed` because another member forced a new cluster."""
 
 
 class StateStatus(Struct, frozen=True, kw_only=True):
@@ -148,7 +148,7 @@ class StateStatus(Struct, frozen=True, kw_only=True):
     blocking_members: tuple[NodeId, ...] = ()
     """The members that a newer release is waiting for, because they lack it or are disconnected."""
     migration_error: str | None = None
-    """Why ``migrate`` failed at the switch, if it did. The earlier code then stays active."""
+    """Why `migrate` failed at the switch, if it did. The earlier code then stays active."""
     error: str | None = None
     """Why this member has stopped applying entries, or how its replay differed; or None. While
     this is set, the member serves no reads, but still stores entries and votes."""
@@ -156,14 +156,14 @@ class StateStatus(Struct, frozen=True, kw_only=True):
     """The number of the app release that the cluster uses if this member lacks it, otherwise 0."""
     newer_commands: int = 0
     """How many pending commands a later release has queued on this member. They stay stored, but
-    are neither proposed nor listed in ``Host.queued`` until the member is updated again."""
+    are neither proposed nor listed in `Host.queued` until the member is updated again."""
     outdated_members: tuple[NodeId, ...] = ()
     """All members known to have stopped applying entries."""
     stuck_entry: Index = 0
     """The entry that this member cannot apply if it contains commands, otherwise 0. If no program
-    can apply it, skip it with ``force_new_cluster``."""
+    can apply it, skip it with `force_new_cluster`."""
     unstorable: str | None = None
-    """Describes a value in the state that cannot be stored, such as None in a ``str`` field.
+    """Describes a value in the state that cannot be stored, such as None in a `str` field.
     Commands and reads still work, but snapshots and backups fail until it is replaced."""
     undone_change: str | None = None
     """Describes the latest change that this program made to the state outside a command."""
@@ -179,7 +179,7 @@ class Status(Struct, frozen=True, kw_only=True):
     voted_for: NodeId | None
     commit_index: Index
     applied_index: Index
-    """``Node.state`` reflects all commands up to this index."""
+    """`Node.state` reflects all commands up to this index."""
     voters: tuple[NodeId, ...]
     learners: tuple[NodeId, ...]
     connected: tuple[NodeId, ...]
@@ -190,7 +190,7 @@ class Status(Struct, frozen=True, kw_only=True):
     error: str | None
     """Why this member has stopped, or None while it is running."""
     error_type: str = ""
-    """The class name of the error that ``error`` describes; see ``stopped_by``."""
+    """The class name of the error that `error` describes; see `stopped_by`."""
     recovering: bool = False
     """Whether this member may have lost acknowledged records in an unclean shutdown. It does not
     vote until a leader has sent it what is missing."""
@@ -202,7 +202,7 @@ class Status(Struct, frozen=True, kw_only=True):
     comparison: Comparison = Comparison()
     """Whether the members have the same state."""
     closed: bool = False
-    """Whether the ``CLOSED`` metadata is committed: the state is final, and commands wait
+    """Whether the `CLOSED` metadata is committed: the state is final, and commands wait
     forever."""
     log: LogStatus = LogStatus()
     configuration: ConfigurationStatus = ConfigurationStatus()
@@ -212,11 +212,11 @@ class Status(Struct, frozen=True, kw_only=True):
 
     @property
     def keepers(self) -> tuple[NodeId, ...]:
-        """The voters if they are keepers, otherwise empty (``Admin.set_keepers``)."""
+        """The voters if they are keepers, otherwise empty (`Admin.set_keepers`)."""
         return tuple(filter(is_keeper, self.voters))
 
     def stopped_by(self, kind: type[RaftError]) -> bool:
-        """Whether an error of exactly this class, such as ``Removed``, has stopped the member."""
+        """Whether an error of exactly this class, such as `Removed`, has stopped the member."""
         return self.error_type == kind.__name__
 
 
@@ -258,7 +258,7 @@ def status_of_member(driver: Driver) -> Status:
 def status_of(raft: Raft, error: str | None) -> Status:
     """Return the part of the status that the algorithm knows.
 
-    :param error: ``Driver.error``
+    :param error: `Driver.error`
     """
     configuration = raft.configuration
     alive = raft.connected | {raft.node_id} if error is None else raft.connected

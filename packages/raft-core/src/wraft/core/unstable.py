@@ -1,7 +1,7 @@
-"""Unstable: what WRaft's own hosts need beyond ``wraft.core.host``. It may change in any release.
+"""Unstable: what WRaft's own hosts need beyond `wraft.core.host`. It may change in any release.
 
-No storage or transport needs it. ``wraft.node`` serves clients with it, and ``wraft.web`` shows
-pending changes, saves files and generates types. Both have the command ``wraft release``.
+No storage or transport needs it. `wraft.node` serves clients with it, and `wraft.web` shows
+pending changes, saves files and generates types. Both have the command `wraft release`.
 """
 
 from typing import TYPE_CHECKING
@@ -23,7 +23,7 @@ from wraft.core._commands.methods import Guess, Method, NotOptimistic, commands_
 from wraft.core._commands.outcomes import Outcome, command_failure, encode_failure
 from wraft.core._consensus.effects import Proposed
 from wraft.core._driver.proposals import Proposals, require_proposable
-from wraft.core._protection.shared_globals import Sharing
+from wraft.core._protection.shared_globals import AliasGuard
 from wraft.core._release.catalog import releases_of
 from wraft.core._release.conversion import Converter
 from wraft.core._release.rules import check_state

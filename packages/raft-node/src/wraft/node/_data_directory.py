@@ -65,7 +65,10 @@ class BackupFile(msgspec.Struct, frozen=True):
 
     @classmethod
     def read(cls, path: Path) -> Self:
-        """:raises NodeError: the file is unreadable, damaged, or not a backup"""
+        """Read a backup file.
+
+        :raises NodeError: the file is unreadable, damaged, or not a backup
+        """
         try:
             with path.open("rb") as file:
                 if file.read(len(_BACKUP_HEADER)) != _BACKUP_HEADER:
@@ -85,7 +88,7 @@ class BackupFile(msgspec.Struct, frozen=True):
         file.writelines((_BACKUP_HEADER, hashlib.sha256(body).digest(), body))
 
 
-class Identity(msgspec.Struct, frozen=True, kw_only=True):
+class MemberFile(msgspec.Struct, frozen=True, kw_only=True):
     """The member that a data directory belongs to."""
 
     format: int = FORMAT
@@ -149,7 +152,7 @@ class DataDirectory:
         """The path of the journal. The file may not exist yet."""
         return self.path / JOURNAL
 
-    def match_identity(self, new: Identity) -> Identity:
+    def match_identity(self, new: MemberFile) -> MemberFile:
         """Return the stored identity with the keys of `new`, or `new` if the directory is empty.
 
         A member without a journal also counts as new, because it must not vote again under an id
@@ -170,7 +173,7 @@ class DataDirectory:
             return new
         return msgspec.structs.replace(stored, key_names=new.key_names)
 
-    def save_identity(self, identity: Identity) -> None:
+    def save_identity(self, identity: MemberFile) -> None:
         """Store the identity, if it changed. Call this before you create the journal.
 
         :raises DataDirectoryRefused: the file cannot be written
@@ -179,7 +182,7 @@ class DataDirectory:
             _write_json(self.path / _IDENTITY, identity)
             self.identity = identity
 
-    def set_aside(self, identity: Identity) -> Path:
+    def set_aside(self, identity: MemberFile) -> Path:
         """Move the member's identity and journal into a new subdirectory, and return its path.
 
         This frees the directory for a new member. The journal must be closed. If this is
@@ -239,7 +242,7 @@ def _write_pid(file: int) -> None:
     os.write(file, str(os.getpid()).encode())
 
 
-def read_identity(path: Path) -> Identity | None:
+def read_identity(path: Path) -> MemberFile | None:
     """Return the identity of the member in this directory, or None if there is no member.
 
     :raises DataDirectoryRefused: the identity is damaged, has another format, or is missing
@@ -247,7 +250,7 @@ def read_identity(path: Path) -> Identity | None:
     """
     file = path / _IDENTITY
     try:
-        identity = JsonDecoder(Identity).decode(file.read_bytes())
+        identity = JsonDecoder(MemberFile).decode(file.read_bytes())
     except FileNotFoundError:
         if (path / JOURNAL).exists():
             raise DataDirectoryRefused(
@@ -275,9 +278,7 @@ def write_file(
     path: Path, failure: type[Exception], *, replace: bool = False
 ) -> Iterator[BinaryIO]:
     """Write a private file atomically and durably, or raise `failure`."""
-    from wraft.storage.sqlite.unstable import (  # noqa: PLC0415  clients start without it
-        sync_directory,
-    )
+    from wraft.storage.sqlite.integrity import sync_directory  # noqa: PLC0415
 
     draft = path.parent / f".wraft-{os.urandom(8).hex()}"
     try:

@@ -1,6 +1,6 @@
 """Write `click` commands for a State, with the options, output and exit codes of `wraft`."""
 
-from wraft.cli.unstable.options import option
+from wraft.cli.options import option
 from wraft.node._cli.subcommand import (
     InvalidArgument,
     Options,

@@ -46,7 +46,7 @@ from wraft.node._service.rights import ALL_RIGHTS, Rights
 from wraft.node._service.tokens import Tokens
 from wraft.transport.common import CombinedTransport, Kind, new_key
 from wraft.transport.keeper import KeeperTransport
-from wraft.transport.keeper.unstable import PATH as KEEPER_PATH
+from wraft.transport.keeper.frames import PATH as KEEPER_PATH
 
 try:
     from anyio.from_thread import start_blocking_portal
@@ -189,7 +189,8 @@ class LocalCluster(Generic[S_co]):
         await self._keeper_parts[number].keep(self[number].admin, timeout=self.timeout)
         await self.wait_for(
             lambda: all(
-                status.keepers and status.configuration.settled for status in self._statuses().values()
+                status.keepers and status.configuration.settled
+                for status in self._statuses().values()
             ),
             "a kept cluster",
         )
@@ -213,7 +214,9 @@ class LocalCluster(Generic[S_co]):
     @property
     def addresses(self) -> tuple[str, ...]:
         """The TCP addresses of the running members, for a `Client`. Empty with WebRTC."""
-        return tuple(self._addresses[number] for number in self.running if number in self._addresses)
+        return tuple(
+            self._addresses[number] for number in self.running if number in self._addresses
+        )
 
     @property
     def keepers(self) -> tuple[str, ...]:

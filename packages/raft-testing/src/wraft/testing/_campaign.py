@@ -1,7 +1,7 @@
 """Runs the histories of many seeds on all cores, and shrinks the first failure.
 
 A failed history is reduced to fewer steps and to the random events that it needs. Every random
-event has a name and its own random generator (``_simulation.schedule``), so a history can be rerun
+event has a name and its own random generator (`_simulation.schedule`), so a history can be rerun
 without some of its events. We drop halves, then quarters, and so on down to single events, as long
 as the same invariant still fails. This is greedy delta debugging (Zeller and Hildebrandt, 2002),
 and its result is deterministic.
@@ -145,7 +145,7 @@ _DETAILS = ("step", "send", "peers")
 """Events in a trace that describe the reactions of the members."""
 
 _MESSAGE_DOTS = 3
-"""Dots in the name of a message fault: ``lost.a.b.17``."""
+"""Dots in the name of a message fault: `lost.a.b.17`."""
 
 
 class Shrunk(Struct, frozen=True):
@@ -171,7 +171,7 @@ class Shrunk(Struct, frozen=True):
 
 
 def shrink(failure: SimulationFailed) -> Shrunk:
-    """Reduce a failure. Run at most ``ATTEMPTS`` histories for it."""
+    """Reduce a failure. Run at most `ATTEMPTS` histories for it."""
     search = _Search(failure)
     only = minimize(search.by_kind(), search.fails)
     search.shorten(only)
@@ -206,9 +206,9 @@ def _schedule(trace: Sequence[str]) -> Sequence[str]:
 
 
 def minimize(items: Sequence[Item], holds: Callable[[Sequence[Item]], bool]) -> Sequence[Item]:
-    """Return a subset of ``items`` that satisfies ``holds``, but not if any item is removed.
+    """Return a subset of `items` that satisfies `holds`, but not if any item is removed.
 
-    ``holds`` must be true for ``items`` as a whole. If it starts returning False because of a
+    `holds` must be true for `items` as a whole. If it starts returning False because of a
     limit, the result is the smallest subset found so far.
     """
     size = len(items)
@@ -225,7 +225,7 @@ def minimize(items: Sequence[Item], holds: Callable[[Sequence[Item]], bool]) -> 
 def _leave_out(
     items: Sequence[Item], size: int, holds: Callable[[Sequence[Item]], bool]
 ) -> tuple[Sequence[Item], bool]:
-    """Leave out each run of ``size`` items that is not needed, starting with the last one."""
+    """Leave out each run of `size` items that is not needed, starting with the last one."""
     smaller = False
     for end in range(len(items), 0, -size):
         rest = [*items[: max(end - size, 0)], *items[end:]]

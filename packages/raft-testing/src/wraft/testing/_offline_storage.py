@@ -1,6 +1,6 @@
 """Opens a stopped member's journal without an event loop, to recover it or to count a start.
 
-Records are durable immediately, so the coroutines of ``wraft.core._journal`` never have to wait.
+Records are durable immediately, so the coroutines of `wraft.core._journal` never have to wait.
 """
 
 from collections.abc import Callable, Coroutine
@@ -18,7 +18,7 @@ T = TypeVar("T")
 
 @dataclass
 class OfflineStorage:
-    """A ``Storage`` over a journal in memory."""
+    """A `Storage` over a journal in memory."""
 
     read: Callable[[], Journal]
     store: Callable[[bytes], None]
@@ -57,7 +57,7 @@ class OfflineStorage:
 def recover(storage: OfflineStorage, node_id: NodeId) -> NewCluster:
     """Run a forced recovery on this member's journal, assuming that all other members are lost.
 
-    :raises OperationRefused: see ``force_new_cluster``
+    :raises OperationRefused: see `force_new_cluster`
     """
     return _run(force_new_cluster(storage, node_id, others_are_lost=True, now=0))
 

@@ -36,10 +36,10 @@ class Replica(Generic[S_co]):
         table.advance(30)
         assert table.state.ends is None
 
-    :param now: the initial time, in seconds since 1970. Only ``advance`` changes it
-    :param seed: seeds ``Context.random``
+    :param now: the initial time, in seconds since 1970. Only `advance` changes it
+    :param seed: seeds `Context.random`
     :param check_seconds: the CPU time to spend on determinism checks before checking only some
-        commands (``wraft.core.StateChecks``), or None to disable the checks
+        commands (`wraft.core.StateChecks`), or None to disable the checks
     :raises InvalidState: a real member could not use this class. The message lists all problems
     """
 
@@ -75,12 +75,12 @@ class Replica(Generic[S_co]):
 
     @property
     def now(self) -> float:
-        """The ``Context.now`` of the next command."""
+        """The `Context.now` of the next command."""
         return self.machine.timeline.now
 
     @property
     def deadline(self) -> float:
-        """When the next timer is due, no earlier than ``now``; or ``inf`` if there is none."""
+        """When the next timer is due, no earlier than `now`; or `inf` if there is none."""
         timeline = self.machine.timeline
         self._countdowns.update(timeline, self.now)
         return max(self.now, min(timeline.deadline, self._countdowns.deadline))
@@ -101,7 +101,7 @@ class Replica(Generic[S_co]):
         :raises NondeterminismError: members would diverge after this command, or already have
         :raises TypeError: the state does not accept this command
         :raises TooLarge: the command exceeds the size limit
-        :raises ValueError: ``sender`` is empty
+        :raises ValueError: `sender` is empty
         """
         if not sender:
             raise ValueError('only a timer has the sender "": let it run with advance')
@@ -124,7 +124,7 @@ class Replica(Generic[S_co]):
         return result
 
     def read(self, query: QueryOf[S_co, R]) -> R:
-        """Return the result of a ``@query``, as a client would get it. Its exceptions propagate.
+        """Return the result of a `@query`, as a client would get it. Its exceptions propagate.
 
         :raises TypeError: it is not a query of this state, or an argument would change on the way
         :raises QueryFailed: its result would change on the way
@@ -144,8 +144,8 @@ class Replica(Generic[S_co]):
         """Advance the clock. Each timer fires exactly on time, as if the cluster were always up.
 
         :raises CommandFailed: a timer has raised an exception, which is the cause
-        :raises NondeterminismError: see ``propose``
-        :raises ValueError: ``seconds`` is negative or not finite
+        :raises NondeterminismError: see `propose`
+        :raises ValueError: `seconds` is negative or not finite
         """
         if not 0 <= seconds < float("inf"):
             raise ValueError(f"seconds is {seconds}, but must be 0 or more, and finite")
@@ -166,7 +166,10 @@ class Replica(Generic[S_co]):
         self.machine.apply(encode_timer_entry(self._countdowns.expired), time)
 
     def check_unchanged(self) -> None:
-        """:raises NondeterminismError: the state was changed since the last command"""
+        """Check that nothing but commands has changed the state.
+
+        :raises NondeterminismError: the state was changed since the last command
+        """
         if self._checks is not None:
             self._checks.check_unchanged()
             self._raise_nondeterminism()

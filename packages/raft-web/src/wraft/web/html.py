@@ -166,7 +166,10 @@ def nodes(children: Iterable[Child]) -> list[Node]:
 
     :raises TypeError: a child cannot be rendered
     """
-    return [child if type(child) is Element or type(child) is str else _node(child) for child in children]
+    return [
+        child if type(child) is Element or type(child) is str else _node(child)
+        for child in children
+    ]
 
 
 def _node(child: Child) -> Node:

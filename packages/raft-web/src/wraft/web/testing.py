@@ -241,7 +241,9 @@ class Window(Generic[T]):
         for kind in ("input", "change"):
             self._fire(path, kind, _value(path[0], content))
         shows_the_view = path[0].attributes.keys() & {"value", "checked"}
-        if shows_the_view and any(element.handlers.keys() & {"input", "change"} for element in path):
+        if shows_the_view and any(
+            element.handlers.keys() & {"input", "change"} for element in path
+        ):
             del self._typed[_identity(path)]
 
     def _submit(self, path: _Path) -> None:
@@ -250,7 +252,9 @@ class Window(Generic[T]):
             return
         order = {identity: number for number, identity in enumerate(self._typed, 1)}
         fields = [
-            field_path for field_path in _paths(path[place].children, path[place:]) if field_path[0].tag in _FIELDS
+            field_path
+            for field_path in _paths(path[place].children, path[place:])
+            if field_path[0].tag in _FIELDS
         ]
         values: dict[str | float, Any] = {}
         for field in sorted(fields, key=lambda element: order.get(_identity(element), 0)):
@@ -294,7 +298,10 @@ def _run(handler: Callable[[], object]) -> None:
 
 
 def _check_keys(children: list[Node], *, is_list: bool = False) -> None:
-    """:raises ValueError: in a browser, typed text could move to another row"""
+    """Check the keys of an element's children.
+
+    :raises ValueError: in a browser, typed text could move to another row
+    """
     keys = set()
     for child in children:
         if isinstance(child, list):
@@ -348,7 +355,9 @@ def _label(path: _Path) -> str:
     labels = [element for element in path if element.tag == "label"]
     if "id" in attributes:
         elements = (inner[0] for inner in _paths(path[-1], ()))
-        labels += [element for element in elements if element.attributes.get("for") == attributes["id"]]
+        labels += [
+            element for element in elements if element.attributes.get("for") == attributes["id"]
+        ]
     return _text(labels[0], without=_FIELDS) if labels else str(attributes.get("placeholder", ""))
 
 

@@ -40,7 +40,7 @@ class LinkFaults:
         def filtered(one: Any, frame: bytes) -> bool:
             blocked = self._blocked
             if blocked.dropped or blocked.delayed:
-                peer = one._peering.peer
+                peer = one._session.peer
                 if peer in blocked.dropped:
                     return True
                 if peer in blocked.delayed:

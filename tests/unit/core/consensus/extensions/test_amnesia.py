@@ -1,6 +1,6 @@
 """Members that may have lost entries, and the leader that helps them to recover.
 
-``test_election.py`` has the votes of such a member.
+`test_election.py` has the votes of such a member.
 """
 
 import pytest
@@ -63,7 +63,7 @@ def reply(
     accepted: bool = True,
     recovering: bool = True,
 ) -> list[Recovered]:
-    """Receive the reply of a recovering peer, and return the ``Recovered`` messages."""
+    """Receive the reply of a recovering peer, and return the `Recovered` messages."""
     term = member.raft.term
     message = AppendReply(term, accepted, match_index, memory_epoch=epoch, recovering=recovering)
     return sent(member.receive(peer, message), Recovered)

@@ -1,4 +1,4 @@
-"""One member and real keepers, step by step (``docs/explanation/keepers.md``)."""
+"""One member and real keepers, step by step (`docs/explanation/keepers.md`)."""
 
 import pytest
 from msgspec.structs import replace

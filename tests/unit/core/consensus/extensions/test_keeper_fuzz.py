@@ -1,4 +1,4 @@
-"""Extreme values between members and keepers halt neither, except a member with ``Diverged``.
+"""Extreme values between members and keepers halt neither, except a member with `Diverged`.
 
 A member and a keeper talk to each other, and some values in their messages are replaced.
 """

@@ -3,8 +3,8 @@
 from collections import deque
 
 from wraft.transport.common import ConnectionSettings, LossReason
-from wraft.transport.common.unstable.framing import WHOLE, IncarnationFrame, decode
-from wraft.transport.common.unstable.peer_protocol import PeerProtocol
+from wraft.transport.common.framing import WHOLE, IncarnationFrame, decode
+from wraft.transport.common.peer_protocol import PeerProtocol
 
 ONE, TWO = "1" * 16, "2" * 16
 LARGE = bytes(range(256)) * 1200

@@ -5,7 +5,7 @@ import struct
 import msgspec
 import pytest
 
-from wraft.transport.common.unstable.framing import (
+from wraft.transport.common.framing import (
     MAX_CHUNK,
     Assembler,
     Chunk,

@@ -3,7 +3,7 @@
 import msgspec
 import pytest
 
-from wraft.transport.common.unstable.framing import (
+from wraft.transport.common.framing import (
     BYE,
     CHUNK,
     CHUNK_HEADER,

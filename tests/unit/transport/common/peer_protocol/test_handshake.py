@@ -14,8 +14,8 @@ from tests.unit.transport.common.peer_protocol.link_ends import (
     make_open,
 )
 from wraft.transport.common import LossReason
-from wraft.transport.common.unstable.framing import PROTOCOL, Bye, Hello, Ready, encode, split
-from wraft.transport.common.unstable.peer_protocol import Handshake, IncompatibleProtocol
+from wraft.transport.common.framing import PROTOCOL, Bye, Hello, Ready, encode, split
+from wraft.transport.common.peer_protocol import Handshake, IncompatibleProtocol
 
 
 def end_round(one: End, two: End) -> None:

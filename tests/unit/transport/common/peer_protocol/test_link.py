@@ -13,9 +13,8 @@ from tests.unit.transport.common.peer_protocol.link_ends import (
     make_connected,
     make_open,
 )
-from wraft.transport.common import ConnectionSettings, LossReason
-from wraft.transport.common.unstable import peer_protocol
-from wraft.transport.common.unstable.framing import (
+from wraft.transport.common import ConnectionSettings, LossReason, peer_protocol
+from wraft.transport.common.framing import (
     CHUNK,
     MAX_WHOLE,
     PROTOCOL,

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.common.unstable.peer_protocol import Liveness, Verdict
+from wraft.transport.common.peer_protocol import Liveness, Verdict
 
 ALIVE, PING, DEAD = Verdict.ALIVE, Verdict.PING, Verdict.DEAD
 

@@ -3,8 +3,8 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.common.unstable.framing import MAX_WHOLE, WHOLE, Assembler, Chunk, decode
-from wraft.transport.common.unstable.peer_protocol import SendQueue
+from wraft.transport.common.framing import MAX_WHOLE, WHOLE, Assembler, Chunk, decode
+from wraft.transport.common.peer_protocol import SendQueue
 
 LARGE = bytes(range(256)) * 1200
 

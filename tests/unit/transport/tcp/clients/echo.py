@@ -6,7 +6,7 @@ from contextlib import asynccontextmanager
 from tests.unit.transport.tcp.members import KEY, Member
 from wraft.transport.common import ConnectionSettings
 from wraft.transport.tcp import ClientConnection
-from wraft.transport.tcp.unstable import TcpClient
+from wraft.transport.tcp.client import TcpClient
 
 
 class Echo:

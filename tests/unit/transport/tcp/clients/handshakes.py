@@ -8,11 +8,11 @@ from contextlib import asynccontextmanager, suppress
 
 from tests.unit.transport.tcp.clients.echo import Echo
 from tests.unit.transport.tcp.members import KEY, TIMEOUT, Member
-from wraft.transport.common.unstable import Admission, ClientToken, Verdict, Verifier, new_token
+from wraft.transport.common.client_token import Admission, ClientToken, Verdict, Verifier, new_token
 from wraft.transport.tcp import ClientConnection
 from wraft.transport.tcp._certificates import anonymous_tls
-from wraft.transport.tcp._control_frames import CONTROL, LENGTH, Identity, Prover
-from wraft.transport.tcp.unstable import verifier_of
+from wraft.transport.tcp._control_frames import CONTROL, LENGTH, PeerIdentity, Prover
+from wraft.transport.tcp.client import verifier_of
 
 TOKEN = ClientToken(new_token())
 VERIFIER = verifier_of(TOKEN)
@@ -73,4 +73,4 @@ async def stranger(member: Member) -> AsyncIterator[Stranger]:
 
 
 def as_member(ends: tuple[bytes, bytes], key: str = KEY) -> bytes:
-    return Prover(key).encode(Identity(member=NAME, process=NAME, connection=NAME), *ends)
+    return Prover(key).encode(PeerIdentity(member=NAME, process=NAME, connection=NAME), *ends)

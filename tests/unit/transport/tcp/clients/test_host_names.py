@@ -10,7 +10,7 @@ import pytest
 from tests.unit.transport.tcp.clients.echo import Client, serve
 from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import TIMEOUT, Member, connected
-from wraft.transport.tcp.unstable import NoMemberFound
+from wraft.transport.tcp.client import NoMemberFound
 
 pytestmark = pytest.mark.real_clock
 
@@ -44,7 +44,7 @@ def name(members: list[Member]) -> str:
 async def test_a_client_reaches_each_member_of_a_name_in_turn(
     members: list[Member], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("wraft.transport.tcp._client.CONNECT_TIMEOUT", 3600)
+    monkeypatch.setattr("wraft.transport.tcp.client.CONNECT_TIMEOUT", 3600)
     client = Client(name(members))
     reached: set[str] = set()
     async with asyncio.timeout(TIMEOUT):

@@ -13,14 +13,14 @@ from tests.unit.transport.tcp.clients.handshakes import NAME, TOKEN, VERIFIER, s
 from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import Member, check_messages, connected
 from tests.waiting import eventually
-from wraft.transport.common.unstable import Admission, Verdict
-from wraft.transport.common.unstable.framing import split
-from wraft.transport.common.unstable.time_share import TimeShare
+from wraft.transport.common.client_token import Admission, Verdict
+from wraft.transport.common.framing import split
+from wraft.transport.common.time_share import TimeShare
 from wraft.transport.tcp import ClientConnection
 from wraft.transport.tcp import _client_connection as client_connection
 from wraft.transport.tcp import _mesh as mesh
 from wraft.transport.tcp._control_frames import CONTROL, LENGTH, MAX_CONTROL, encode_hello
-from wraft.transport.tcp.unstable import TcpClient
+from wraft.transport.tcp.client import TcpClient
 
 pytestmark = pytest.mark.real_clock
 

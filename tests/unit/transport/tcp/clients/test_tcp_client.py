@@ -12,7 +12,7 @@ from tests.unit.transport.tcp.members import KEY, PATIENT, TIMEOUT, connected
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.transport.tcp import _connection as connection
-from wraft.transport.tcp.unstable import NoMemberFound, TcpClient
+from wraft.transport.tcp.client import NoMemberFound, TcpClient
 
 pytestmark = pytest.mark.real_clock
 
@@ -112,7 +112,7 @@ async def test_an_address_that_does_not_answer_keeps_no_client_waiting(
     """For example one that only the members can reach, or that of a machine without power."""
     member = await start(1)
     serve(member)
-    monkeypatch.setattr("wraft.transport.tcp._client.CONNECT_TIMEOUT", 3600)
+    monkeypatch.setattr("wraft.transport.tcp.client.CONNECT_TIMEOUT", 3600)
     with socket.create_server(("127.0.0.1", 0)) as silent:
         address = f"127.0.0.1:{silent.getsockname()[1]}"
         client = Client(address, member.address)

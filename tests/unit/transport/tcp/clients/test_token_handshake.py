@@ -23,7 +23,7 @@ from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.impostor import attacker
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
-from wraft.transport.common.unstable import Admission, ClientToken, Verdict, Verifier
+from wraft.transport.common.client_token import Admission, ClientToken, Verdict, Verifier
 from wraft.transport.tcp._addresses import Addresses
 from wraft.transport.tcp._certificates import derive_tls
 from wraft.transport.tcp._control_frames import (
@@ -36,7 +36,7 @@ from wraft.transport.tcp._control_frames import (
     decode_answer,
     encode_hello,
 )
-from wraft.transport.tcp.unstable import NoMemberFound, TcpClient, verifier_of
+from wraft.transport.tcp.client import NoMemberFound, TcpClient, verifier_of
 
 pytestmark = pytest.mark.real_clock
 
@@ -107,7 +107,7 @@ async def test_a_proof_is_worthless_on_another_connection(start: StartMember) ->
     """So whoever answers at an address cannot pass it on to a member."""
     member = await start(1)
     serve(member, Verdict.ACCEPTED, VERIFIER)
-    with patch("wraft.transport.tcp._client.encode_hello", wraps=encode_hello) as sent:
+    with patch("wraft.transport.tcp.client.encode_hello", wraps=encode_hello) as sent:
         link = await TcpClient(TOKEN, member.address).connect(print, print)
     link.close("done")
     async with stranger(member) as one, stranger(member) as other:

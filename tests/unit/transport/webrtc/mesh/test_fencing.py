@@ -12,7 +12,7 @@ from tests.unit.transport.webrtc.simulated_member import (
 )
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
 from wraft.transport.common import LossReason, OlderIncarnationSeen, PeerLost, SupersededBy
-from wraft.transport.common.unstable.framing import Incarnation, Superseded, encode
+from wraft.transport.common.framing import Incarnation, Superseded, encode
 from wraft.transport.webrtc import IntroducerRejected
 
 NAMES = [ONE, TWO, THREE]
@@ -245,7 +245,7 @@ def test_the_newest_incarnations_are_connected_after_any_faults(seed: int) -> No
 def test_messages_of_a_superseded_incarnation_are_ignored() -> None:
     cluster = Cluster()
     older, one = cluster.members[TWO], cluster.members[ONE]
-    connection = older.peering(ONE).connection
+    connection = older.session(ONE).connection
     older.freeze()
     newer = SimulatedMember(cluster.network, TWO, incarnation=6).start()
     cluster.network.clock.wait_for(lambda: newer.peers == {ONE, THREE}, within=3)

@@ -85,7 +85,9 @@ def test_each_change_is_reported_and_the_best_state_counts() -> None:
     changes = one.events_of(IntroducerChanged)
     for number, states in enumerate([["joined", "connecting", "lost"], ["joined", "connecting"]]):
         address = f"ws://introducer{number}.example"
-        assert [change.state for change in changes if change.address == address][: len(states)] == states
+        assert [change.state for change in changes if change.address == address][
+            : len(states)
+        ] == states
     assert one.mesh.best_introducer.state is IntroducerState.JOINED
     assert [each.status.state for each in one.mesh.introducers] == ["lost", "joined"]
     assert one.mesh.best_introducer.error is None

@@ -14,7 +14,7 @@ from tests.unit.transport.webrtc.simulated_member import (
 )
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
 from wraft.transport.common import ConnectionFailed, ConnectionSettings, LossReason, PeerConnected
-from wraft.transport.common.unstable.framing import READY
+from wraft.transport.common.framing import READY
 from wraft.transport.webrtc._mesh.negotiation import MAX_DELAY
 
 TWO_ROUNDS = 2 * ConnectionSettings().ping_interval + 0.1

@@ -140,7 +140,7 @@ def test_any_callback_may_stop_the_mesh_and_is_the_last_one(number: int) -> None
     network.clock.run_until(5)
     for other in two, three:
         if ONE in other.mesh._table.current:
-            other.peering(ONE).connection.transmit(b"\xff")
+            other.session(ONE).connection.transmit(b"\xff")
     network.clock.run_until(60)
     assert one.callbacks == number
     assert all_connected([two, three])
@@ -153,7 +153,7 @@ def test_any_callback_may_stop_the_mesh_and_is_the_last_one(number: int) -> None
 def test_links_continue_while_the_introducer_is_down() -> None:
     network = SimulatedNetwork()
     one, two = connect(network, ONE, TWO)
-    offer = one.peering(TWO).offer
+    offer = one.session(TWO).offer
     network.introducer.kill()
     network.clock.run_until(300)
     assert one.mesh.best_introducer.state is IntroducerState.LOST
@@ -165,7 +165,7 @@ def test_links_continue_while_the_introducer_is_down() -> None:
     two.lose_sockets()
     network.clock.wait_for(lambda: PeerLeft(TWO, "lost") in one.events, within=1)
     network.clock.run_for(60)
-    assert one.peering(TWO).offer == two.peering(ONE).offer == offer
+    assert one.session(TWO).offer == two.session(ONE).offer == offer
     assert one.losses() == two.losses() == []
 
 

@@ -120,7 +120,7 @@ def test_changed_signals_connect_nobody_and_are_reported(
 def test_forged_signals_affect_no_link() -> None:
     network = MaliciousNetwork()
     one, two = connect(network, ONE, TWO)
-    offer = one.peering(TWO).offer
+    offer = one.session(TWO).offer
     bodies: list[dict[str, Any]] = [
         {"kind": "wanted"},
         {"kind": "gone", "offer": offer, "mac": "0" * 64},
@@ -149,14 +149,14 @@ def test_repeated_signals_end_no_link(restarted: str) -> None:
         network.clock.wait_for(lambda: all_connected([*members.values()]), within=30)
     one, two = members[ONE], members[TWO]
     network.attacker.attack = lambda signal: [signal, signal]
-    connection, losses = one.peering(TWO).connection, (one.losses(), two.losses())
+    connection, losses = one.session(TWO).connection, (one.losses(), two.losses())
     rng = Random(restarted)
     for _ in range(20):
         recorded = network.attacker.recorded
         network.attacker.forge(*rng.sample(recorded, min(200, len(recorded))))
     network.clock.run_for(100)
     assert (one.losses(), two.losses()) == losses
-    assert one.peering(TWO).connection is connection
+    assert one.session(TWO).connection is connection
     check_messages(one, two)
 
 

@@ -101,7 +101,8 @@ class BrokerConnection:
         """Whether the room has a filter for this topic."""
         filters = () if self._room is None else self._room.subscriptions
         return any(
-            topic == pattern or (pattern.endswith("/+") and topic.rpartition("/")[0] == pattern[:-2])
+            topic == pattern
+            or (pattern.endswith("/+") and topic.rpartition("/")[0] == pattern[:-2])
             for pattern in filters
         )
 

@@ -65,7 +65,10 @@ class Room:
 
     def messages(self) -> list[tuple[str, Message | None]]:
         published, self.published = self.published, []
-        return [(message.topic, decode(message.payload) if message.payload else None) for message in published]
+        return [
+            (message.topic, decode(message.payload) if message.payload else None)
+            for message in published
+        ]
 
 
 def enter() -> Room:

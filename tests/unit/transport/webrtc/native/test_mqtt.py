@@ -22,12 +22,12 @@ from tests.conformance.introducer_sockets import KEY, ONE, TIMEOUT, Client
 from tests.waiting import eventually
 from tools.harness.certificates import self_signed
 from tools.harness.mosquitto import Mosquitto
-from wraft.transport.common.unstable.cipher import seal, unseal
-from wraft.transport.common.unstable.native import NativeCipher
+from wraft.transport.common.cipher import seal, unseal
+from wraft.transport.common.introducer_addresses import parse_broker_address
+from wraft.transport.common.native import NativeCipher
 from wraft.transport.webrtc._mqtt.broker_socket import BrokerSocket
 from wraft.transport.webrtc._mqtt.room import Publish, RoomKeys
 from wraft.transport.webrtc._native.mqtt import NativePlatform
-from wraft.transport.webrtc._signalling.addresses import parse_broker_address
 
 pytestmark = pytest.mark.real_clock
 

@@ -13,7 +13,7 @@ import pytest
 from aioice import ice, stun
 
 from tests.waiting import eventually
-from wraft.transport.webrtc._mesh.peers import Peering
+from wraft.transport.webrtc._mesh.peers import WebRTCSession
 from wraft.transport.webrtc._native.connection import NativeConnection
 
 pytestmark = pytest.mark.real_clock
@@ -28,7 +28,9 @@ class End:
         self.received: list[bytes] = []
         self.sent: list[bytes] = []
         self._closing: list[asyncio.Task[None]] = []
-        self.connection = NativeConnection(cast(Peering, self), [], on_closing=self._closing.append)
+        self.connection = NativeConnection(
+            cast(WebRTCSession, self), [], on_closing=self._closing.append
+        )
         self.ice: Any = self.connection._association.transport.transport._connection
 
     def on_local_description(self, sdp: str) -> None:

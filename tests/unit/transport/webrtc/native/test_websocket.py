@@ -8,7 +8,7 @@ import pytest
 from websockets.asyncio.server import Server, ServerConnection, serve
 
 from tests.waiting import eventually
-from wraft.transport.common.unstable.dialing import loopback_address
+from wraft.transport.common.dialing import loopback_address
 from wraft.transport.webrtc.native import NativeSocket
 
 pytestmark = pytest.mark.real_clock

@@ -2,8 +2,8 @@
 
 import pytest
 
+from wraft.transport.common.introducer_addresses import parse_broker_address
 from wraft.transport.webrtc import IceServer
-from wraft.transport.webrtc._signalling.addresses import parse_broker_address
 
 
 @pytest.mark.parametrize(

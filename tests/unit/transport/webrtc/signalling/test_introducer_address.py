@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from wraft.transport.webrtc._signalling.addresses import (
+from wraft.transport.common.introducer_addresses import (
     is_introducer_address,
     public_address,
     room_hash,

@@ -1,8 +1,8 @@
 """Declares commands and queries, checks a State's class, and encodes calls and their outcomes.
 
-- ``methods`` has ``@command`` and ``@query``, and ``dispatch`` calls what they declare.
-- ``codec`` encodes calls and results, and ``outcomes`` errors. Members and clients share both.
-- ``validation`` finds what is wrong with a class, and ``problems`` words it.
+- `methods` has `@command` and `@query`, and `dispatch` calls what they declare.
+- `codec` encodes calls and results, and `outcomes` errors. Members and clients share both.
+- `validation` finds what is wrong with a class, and `problems` words it.
 """
 
 from wraft.core._commands.codec import Codec

@@ -51,7 +51,7 @@ _encode: Final = msgspec.msgpack.Encoder().encode
 class Codec:
     """The encodings of one State class.
 
-    :raises InvalidState: see ``check_class``
+    :raises InvalidState: see `check_class`
     """
 
     def __init__(self, state: State) -> None:
@@ -60,7 +60,7 @@ class Codec:
         self._kind: Any = type(state)
         kind = self._kind
         self.run: Callable[..., Any] = isolated(kind, call)
-        """Calls ``function(*arguments)`` in the context in which commands run."""
+        """Calls `function(*arguments)` in the context in which commands run."""
         self.commands: CommandDecoder[Any] = CommandDecoder(self.command_type, kind)
         self.decode_result = MsgpackDecoder(self.result_type).decode
         self.queries = queries_of(kind)
@@ -76,7 +76,7 @@ class Codec:
     def encode_command(self, command: object, *, for_timer: bool = False) -> bytes:
         """Encode a command, and check that every member can decode it.
 
-        :raises InvalidConfig: ``apply`` does not take this command, or only from a timer; or an
+        :raises InvalidConfig: `apply` does not take this command, or only from a timer; or an
             argument would not arrive unchanged
         """
         if self._timer_only and type(command) in self._timer_only and not for_timer:
@@ -116,7 +116,12 @@ class Codec:
             and name == kind.__name__
         ):
             parts = [
-                (getattr(command, parameter, None), getattr(decoded, parameter), f"{name}.{parameter}", hint)
+                (
+                    getattr(command, parameter, None),
+                    getattr(decoded, parameter),
+                    f"{name}.{parameter}",
+                    hint,
+                )
                 for parameter, hint in decoded.__command__.parameter_types.items()
             ]
         for given, arrived, where, hint in parts:
@@ -146,7 +151,10 @@ class Codec:
         return decoded, data
 
     def decode_query(self, name: str, data: bytes) -> Query[Any, Any]:
-        """:raises KeyError, msgspec.DecodeError: this State has no such query or arguments"""
+        """Decode a call of the query with this name.
+
+        :raises KeyError, msgspec.DecodeError: this State has no such query or arguments
+        """
         query: Query[Any, Any] = self.run(_decoder(self.queries[name].call_type).decode, data)
         return query
 
@@ -174,7 +182,7 @@ class Codec:
         return data
 
     def decode_outcome(self, outcome: Outcome, command: object = None) -> Any:
-        """Return the result of a command. Each ``@command`` has its own result type.
+        """Return the result of a command. Each `@command` has its own result type.
 
         :raises CommandFailed: the command raised an exception
         :raises OutcomeUnknown: it succeeded, but its result is lost or violates its annotation
@@ -189,7 +197,7 @@ class Codec:
             ) from error
 
     def result_or_error(self, outcome: Outcome, command: object) -> Any:
-        """Like ``decode_outcome``, but return the error instead of raising it."""
+        """Like `decode_outcome`, but return the error instead of raising it."""
         try:
             return self.decode_outcome(outcome, command)
         except RaftError as error:

@@ -1,4 +1,4 @@
-"""Applies a command to any kind of State: one with ``@command`` methods, or one with ``apply``."""
+"""Applies a command to any kind of State: one with `@command` methods, or one with `apply`."""
 
 import inspect
 from collections.abc import Callable
@@ -16,9 +16,9 @@ from wraft.core.interfaces import ApplyState, SnapshotState, State
 
 
 def types_of_apply(state: State) -> tuple[Any, Any]:
-    """Return the types of commands and of results, for a State that has passed ``check_class``.
+    """Return the types of commands and of results, for a State that has passed `check_class`.
 
-    For a State with ``@command`` the second is ``Any``, because each has its own result type.
+    For a State with `@command` the second is `Any`, because each has its own result type.
     """
     if methods := commands_of(type(state)):
         return Union[tuple(method.call_type for method in methods.values())], Any  # noqa: UP007 - of a tuple
@@ -28,7 +28,7 @@ def types_of_apply(state: State) -> tuple[Any, Any]:
 
 
 def apply_function(state: State) -> Callable[[Any, Context], Any]:
-    """Return ``apply(command, context)`` for any kind of State. It rolls nothing back."""
+    """Return `apply(command, context)` for any kind of State. It rolls nothing back."""
     methods = commands_of(type(state))
 
     def dispatch(call: Any, context: Context) -> Any:
@@ -73,5 +73,5 @@ def _apply_to_fields(
 
 
 def wants_rollback(state: object) -> bool:
-    """Whether the State's class lacks the declaration ``rollback = False``."""
+    """Whether the State's class lacks the declaration `rollback = False`."""
     return getattr(type(state), "rollback", True) is not False

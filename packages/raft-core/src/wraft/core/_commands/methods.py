@@ -1,7 +1,7 @@
-"""``@command`` and ``@query``: turn the calls of a State's methods into values.
+"""`@command` and `@query`: turn the calls of a State's methods into values.
 
 Each method gets a frozen Struct whose fields are its parameters and whose tag is its name. The log
-holds ``{"type": "play", "card": 7}``, just as for a State that defines its own types and ``apply``.
+holds `{"type": "play", "card": 7}`, just as for a State that defines its own types and `apply`.
 """
 
 from __future__ import annotations
@@ -63,7 +63,7 @@ _FORWARD_REFERENCES: dict[str, Any] = (
     if "annotation_format" in inspect.signature(inspect.signature).parameters
     else {}
 )
-"""``annotationlib.Format.FORWARDREF``: an annotation may name a class that is not defined yet."""
+"""`annotationlib.Format.FORWARDREF`: an annotation may name a class that is not defined yet."""
 
 NEW_ID: Final = cast("str", type("NEW_ID", (), {})())
 """The default of a parameter that gets a unique id each time its command is created."""
@@ -73,21 +73,21 @@ UNBOUND: Final[set[tuple[str, str]]] = set()
 """The module and name of each command that has not become an attribute of its class."""
 
 DISPATCHERS: Final[set[CodeType]] = set()
-"""The functions that apply a command, and have its context in their variable ``context``."""
+"""The functions that apply a command, and have its context in their variable `context`."""
 
 
 class Call(msgspec.Struct, Generic[S_contra, R_co], frozen=True):
-    """A command as a value: ``Table.play(7)`` is a ``Call[Table, bool]`` with a field ``card``."""
+    """A command as a value: `Table.play(7)` is a `Call[Table, bool]` with a field `card`."""
 
     __command__: ClassVar[Any]
-    """The ``CommandMethod`` that created it."""
+    """The `CommandMethod` that created it."""
 
 
 class Query(msgspec.Struct, Generic[S_contra, R_co], frozen=True):
-    """A query as a value: ``Table.hand("ann")`` is a ``Query[Table, list[int]]``."""
+    """A query as a value: `Table.hand("ann")` is a `Query[Table, list[int]]`."""
 
     __command__: ClassVar[Any]
-    """The ``QueryMethod`` that created it."""
+    """The `QueryMethod` that created it."""
 
     def __call__(self, state: S_contra, /) -> R_co:
         """Run it on a state."""
@@ -96,7 +96,7 @@ class Query(msgspec.Struct, Generic[S_contra, R_co], frozen=True):
 
 
 QueryOf: TypeAlias = Query[S, R] | Callable[[], Query[S, R]]
-"""A query. One that needs no arguments need not be called: ``Table.winner``."""
+"""A query. One that needs no arguments need not be called: `Table.winner`."""
 
 
 class Guess(Context):
@@ -111,7 +111,7 @@ class Guess(Context):
 
 
 class NotOptimistic(BaseException):
-    """A ``Guess`` reached a command with ``optimistic=False``. Commands must not catch it."""
+    """A `Guess` reached a command with `optimistic=False`. Commands must not catch it."""
 
 
 class BoundCommand(Protocol[P, R_co]):
@@ -126,7 +126,7 @@ class BoundCommand(Protocol[P, R_co]):
 class UnboundQuery(Generic[P, F_co, R_co]):
     """For type checkers: a query with its class.
 
-    With ``type[S]`` in ``__get__``, mypy would widen ``S`` until the query fits any other State.
+    With `type[S]` in `__get__`, mypy would widen `S` until the query fits any other State.
     """
 
     if TYPE_CHECKING:
@@ -137,7 +137,7 @@ class UnboundQuery(Generic[P, F_co, R_co]):
 
 
 class _NotAContext:
-    """For type checkers: a type that only ``Any`` and ``object`` accept."""
+    """For type checkers: a type that only `Any` and `object` accept."""
 
 
 class _TakesAnything(Protocol[P, R_co]):
@@ -183,12 +183,16 @@ class Method:
         if self._base is Call and parameters and _is_context(parameters[0], function):
             self.context_name = parameters.pop(0).name
         self._signature = inspect.Signature(parameters)
-        self._ids = {parameter.name: n for n, parameter in enumerate(parameters) if parameter.default is NEW_ID}
-        """The position of each parameter whose default is ``NEW_ID``."""
+        self._ids = {
+            parameter.name: n
+            for n, parameter in enumerate(parameters)
+            if parameter.default is NEW_ID
+        }
+        """The position of each parameter whose default is `NEW_ID`."""
         self._positional = [p.name for p in parameters if p.kind is not p.KEYWORD_ONLY]
         self._defaults = {p.name: p.default for p in parameters if p.default is not p.empty}
         self._is_plain = not self._defaults and len(self._positional) == len(parameters)
-        """Whether ``call_type`` has the method's own signature, which is much faster."""
+        """Whether `call_type` has the method's own signature, which is much faster."""
 
     def __set_name__(self, owner: type, name: str) -> None:
         if is_pydantic(owner):  # Or pydantic would ask to annotate this method as a field.
@@ -202,7 +206,7 @@ class Method:
         UNBOUND.discard((self.function.__module__, self.function.__qualname__))
 
     def for_class(self, kind: Any) -> Self:
-        """Return this method as ``kind`` inherits it, with the type arguments that it gives."""
+        """Return this method as `kind` inherits it, with the type arguments that it gives."""
         if not self._is_generic or not (arguments := _type_arguments(kind, self._owner)):
             return self
         if kind not in self._specialized:
@@ -214,7 +218,10 @@ class Method:
         return cast("Self", self._specialized[kind])
 
     def __call__(self, *args: Any, **kwargs: Any) -> Any:
-        """Return the call as a value. :raises TypeError: the arguments do not match."""
+        """Return the call as a value.
+
+        :raises TypeError: the arguments do not match
+        """
         if self._is_plain and len(args) == len(self._positional) and not kwargs:
             return self.call_type(*args)
         if self._ids:
@@ -233,7 +240,7 @@ class Method:
             raise
 
     def _check_arguments(self, args: tuple[object, ...], kwargs: dict[str, object]) -> None:
-        """Explain a mismatch. ``Signature.bind`` is too slow to use for every call."""
+        """Explain a mismatch. `Signature.bind` is too slow to use for every call."""
         try:
             self._signature.bind(*args, **kwargs)
         except TypeError as error:
@@ -242,7 +249,7 @@ class Method:
     def fill_ids(
         self, args: tuple[Any, ...], kwargs: dict[str, Any], context: Context | None = None
     ) -> None:
-        """Add omitted ids to ``kwargs``. Inside a command, all members must draw the same ones."""
+        """Add omitted ids to `kwargs`. Inside a command, all members must draw the same ones."""
         for name, position in self._ids.items():
             if position >= len(args) and kwargs.get(name, NEW_ID) is NEW_ID:
                 draw = randbelow if context is None else context.random.randrange
@@ -250,7 +257,10 @@ class Method:
 
     @cached_property
     def call_type(self) -> Any:
-        """The Struct type of its calls. :raises InvalidState: the method has ``problems``."""
+        """The Struct type of its calls.
+
+        :raises InvalidState: the method has `problems`
+        """
         if problems := list(self.problems()):
             raise invalid_state(self._owner, problems)
         fields: list[Any] = []
@@ -321,7 +331,10 @@ class Method:
             if parameter.kind in (parameter.POSITIONAL_OR_KEYWORD, parameter.KEYWORD_ONLY):
                 names.append(parameter.name)
             else:
-                yield f"cannot take {parameter}: each argument is sent by its name. Take a list or a dict"
+                yield (
+                    f"cannot take {parameter}: each argument is sent by its name. "
+                    "Take a list or a dict"
+                )
         try:
             hints = self._hints
         except NameError as error:
@@ -347,7 +360,7 @@ class Method:
 
 
 def _type_arguments(kind: type, generic: type) -> dict[object, object]:
-    """Return what a subclass of ``generic`` substitutes for each of its type variables."""
+    """Return what a subclass of `generic` substitutes for each of its type variables."""
     for base in vars(kind).get("__orig_bases__", kind.__bases__):
         origin = get_origin(base) or base
         if isinstance(origin, type) and generic in origin.__mro__:
@@ -384,7 +397,7 @@ def _is_context(parameter: inspect.Parameter, function: Callable[..., object]) -
 
 
 class CommandMethod(Method, Generic[F_co]):
-    """A method decorated with ``command``."""
+    """A method decorated with `command`."""
 
     _base = Call
 
@@ -400,7 +413,7 @@ class CommandMethod(Method, Generic[F_co]):
         self._optimistic = optimistic
         is_positional = len(self._positional) == len(self._signature.parameters)
         self.is_direct = is_positional and optimistic and not timer_only
-        """Whether ``apply`` only passes the context, if any, and a call's fields, by position."""
+        """Whether `apply` only passes the context, if any, and a call's fields, by position."""
 
     if TYPE_CHECKING:
         # These select the parameters without the context. If `command` or `__get__` selected them
@@ -445,7 +458,7 @@ class CommandMethod(Method, Generic[F_co]):
         return self.function(state, *(args if self.context_name else arguments), **kwargs)
 
     def apply(self, state: object, call: Call[Any, Any], context: Context) -> Any:
-        """Call the method with the arguments in ``call``."""
+        """Call the method with the arguments in `call`."""
         if self.timer_only and context.sender:
             raise Refused(f"Only a timer can run {self.name}.")
         if not self._optimistic and isinstance(context, Guess):
@@ -467,7 +480,7 @@ def _running_context() -> Context | None:
 
 
 class QueryMethod(Method, Generic[P, R]):
-    """A method decorated with ``query``."""
+    """A method decorated with `query`."""
 
     _base = Query
 
@@ -488,23 +501,23 @@ def command(
     *, optimistic: bool = True, timer_only: bool = False
 ) -> Callable[[F], CommandMethod[F]]: ...
 def command(method: Any = None, /, **options: Any) -> Any:
-    """Declare a method of a State as a command. A State that uses this must not define ``apply``.
+    """Declare a method of a State as a command. A State that uses this must not define `apply`.
 
     For example::
 
         @command
         def play(self, card: int) -> bool: ...
 
-    ``Table.play(7)`` is then the command as a value, for ``Node.propose``. A command that needs the
-    sender, the time, random numbers or timers takes ``context: Context`` as its first parameter.
-    The rules of ``ApplyState.apply`` also hold.
+    `Table.play(7)` is then the command as a value, for `Node.propose`. A command that needs the
+    sender, the time, random numbers or timers takes `context: Context` as its first parameter.
+    The rules of `ApplyState.apply` also hold.
 
-    Another command calls it as ``self.play(7)``, or as ``self.play(context, 7)``. Only the second
+    Another command calls it as `self.play(7)`, or as `self.play(context, 7)`. Only the second
     form works if the method takes a context, and only there do type checkers know the result.
 
     Annotate the parameters and result with types that msgspec can encode. The log stores the names
-    of the method and its parameters, so renaming one needs ``migrate_command``.
-    A command that creates an item takes its id as ``id: str = NEW_ID``.
+    of the method and its parameters, so renaming one needs `migrate_command`.
+    A command that creates an item takes its id as `id: str = NEW_ID`.
 
     :param optimistic: if False, a page shows the effect only once the command is committed. This
         extends to commands that call it, and to the pending changes queued behind it
@@ -525,22 +538,22 @@ def query(method: Callable[Concatenate[Any, P], R], /) -> QueryMethod[P, R]:
         @query
         def hand(self, player: str) -> list[int]: ...
 
-    ``Table.hand("ann")`` is then the query as a value, for ``read`` on a ``Node``, a ``Client`` or
-    a ``Replica``. On a state, it stays an ordinary method. Annotate it like a command. It must be
+    `Table.hand("ann")` is then the query as a value, for `read` on a `Node`, a `Client` or
+    a `Replica`. On a state, it stays an ordinary method. Annotate it like a command. It must be
     fast, since it runs in a member's event loop, and it cannot change the state.
 
-    :raises InvalidState: see ``command``
+    :raises InvalidState: see `command`
     """
     return QueryMethod(method)
 
 
 def is_call(value: object, method: Callable[..., Call[S, R]], /) -> TypeGuard[Call[S, R]]:
-    """Whether ``value`` is a call of this command: ``is_call(change.command, Table.play)``.
+    """Whether `value` is a call of this command: `is_call(change.command, Table.play)`.
 
-    Use it to tell apart the commands in ``Node.observe_applied`` and ``Room.changes``. A call has
+    Use it to tell apart the commands in `Node.observe_applied` and `Room.changes`. A call has
     an attribute for each of its parameters.
 
-    :raises InvalidConfig: ``method`` is not a command of a State's class
+    :raises InvalidConfig: `method` is not a command of a State's class
     """
     if not isinstance(method, CommandMethod):
         raise InvalidConfig(f"method is {method!r:.200}, but must be a command, such as Table.play")
@@ -548,12 +561,12 @@ def is_call(value: object, method: Callable[..., Call[S, R]], /) -> TypeGuard[Ca
 
 
 def as_query(given: Any) -> Any:
-    """Return the value of a ``QueryOf``, and anything else unchanged."""
+    """Return the value of a `QueryOf`, and anything else unchanged."""
     return given() if isinstance(given, QueryMethod) else given
 
 
 def queries_of(kind: type) -> dict[str, QueryMethod[..., Any]]:
-    """Like ``commands_of``, for queries."""
+    """Like `commands_of`, for queries."""
     return _methods_of(kind, QueryMethod)
 
 

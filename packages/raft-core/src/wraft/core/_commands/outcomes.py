@@ -1,7 +1,7 @@
 """The outcome of a command, and the error that its proposer gets if it has failed.
 
-An exception is encoded as its name and message. For a subclass of ``Refused``, a byte that UTF-8
-never uses follows, and then its ``_Details``. An outcome that only lacks its result begins with
+An exception is encoded as its name and message. For a subclass of `Refused`, a byte that UTF-8
+never uses follows, and then its `_Details`. An outcome that only lacks its result begins with
 words that cannot be an exception's name. Snapshots store outcomes, so none of this can change.
 """
 
@@ -55,7 +55,7 @@ class Outcome(Struct, frozen=True, array_like=True, gc=False):
 
 class _Details(Struct, array_like=True):
     classes: list[tuple[str, str]]
-    """The module and name of the class, and of its bases up to ``Refused``."""
+    """The module and name of the class, and of its bases up to `Refused`."""
     attributes: dict[str, bytes]
 
 
@@ -63,7 +63,7 @@ _decode_details: Final = MsgpackDecoder(_Details).decode
 
 
 def message_of(error: BaseException) -> str:
-    """Return ``str(error)``, whatever the user's code does."""
+    """Return `str(error)`, whatever the user's code does."""
     with suppress(Exception):
         return str(error)
     return "(its __str__ has failed)"
@@ -84,7 +84,7 @@ def encode_failure(error: Exception) -> bytes:
 
 
 def encode_lost_result(reason: str) -> bytes:
-    """Return the data for a command that succeeded. ``reason`` continues "its result"."""
+    """Return the data for a command that succeeded. `reason` continues "its result"."""
     reason = reason[: MAX_ERROR_CHARACTERS - len(_LOST_RESULT)]
     return _LOST_RESULT + reason.encode(errors="backslashreplace")
 
@@ -132,7 +132,11 @@ def _recreate(details: _Details, message: str) -> Refused:
     known = [Refused]
     for kind in known:
         # An `except` clause names this program's class, and never its copy in a release.
-        known += [subclass for subclass in kind.__subclasses__() if not original_module(subclass.__module__)]
+        known += [
+            subclass
+            for subclass in kind.__subclasses__()
+            if not original_module(subclass.__module__)
+        ]
     # The module may be `__main__` here or there. Among equals, the newest class wins.
     named = (
         max(matches, key=partial(_preference, original_module(module) or module))

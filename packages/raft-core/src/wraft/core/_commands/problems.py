@@ -110,7 +110,7 @@ def _line_defining(name: str, lines: list[str]) -> int | None:
 def type_problems(hint: Any, owner: type, name: str, subject: str) -> Iterator[Problem]:
     """Yield each part of an annotation that msgspec cannot decode, at any depth.
 
-    :param subject: what has this annotation, in words. ``owner`` and ``name`` locate it
+    :param subject: what has this annotation, in words. `owner` and `name` locate it
     """
     if (error := _error_of(hint)) is None:
         return _opaque_parts(hint, owner, name, subject)
@@ -152,7 +152,7 @@ def _field_problems(record: type) -> Iterator[Problem]:
 
 
 def field_hints(record: type) -> dict[str, Any]:
-    """Return the annotation of each field, or the ``NameError`` from resolving it."""
+    """Return the annotation of each field, or the `NameError` from resolving it."""
     hints: dict[str, Any] = {}
     for base in reversed(record.__mro__):
         try:
@@ -174,12 +174,14 @@ def field_hints(record: type) -> dict[str, Any]:
 def classes_in(owner: type) -> dict[str, Any]:
     """Return what a class's annotations can name besides globals: it, and the classes within it."""
     nested = {name: value for name, value in vars(owner).items() if isinstance(value, type)}
-    parameters = {parameter.__name__: parameter for parameter in getattr(owner, "__type_params__", ())}
+    parameters = {
+        parameter.__name__: parameter for parameter in getattr(owner, "__type_params__", ())
+    }
     return {owner.__name__: owner, **nested, **parameters}
 
 
 def is_storable(hint: Any) -> bool:
-    """Whether ``type_problems`` finds nothing in this annotation."""
+    """Whether `type_problems` finds nothing in this annotation."""
     return not isinstance(hint, NameError) and not any(type_problems(hint, object, "", ""))
 
 

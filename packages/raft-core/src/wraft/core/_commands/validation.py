@@ -1,6 +1,6 @@
 """Finds everything that is wrong with a State's class, so that one error can list it all.
 
-``Node``, ``Member``, ``Client`` and the test tools all use these checks, and therefore agree.
+`Node`, `Member`, `Client` and the test tools all use these checks, and therefore agree.
 """
 
 import ast
@@ -128,7 +128,7 @@ def _future_field_problems(kind: type, attributes: dict[str, object]) -> Iterato
 
 
 def _hints_in_init(kind: type) -> dict[str, Any]:
-    """Return the annotations in statements such as ``self.best: dict[str, Score] = {}``."""
+    """Return the annotations in statements such as `self.best: dict[str, Score] = {}`."""
     hints = {}
     for _, node in _nodes_in_methods(kind):
         if isinstance(node, ast.AnnAssign) and isinstance(node.target, ast.Attribute):
@@ -187,7 +187,7 @@ def _field_problems(kind: type) -> list[Problem]:
 def _default_problems(kind: Any) -> Iterator[Problem]:
     """Yield the defaults and attributes, anywhere in this type, that encoding would change.
 
-    With ``price: Decimal = 0``, a member that has loaded a snapshot would have a Decimal, and the
+    With `price: Decimal = 0`, a member that has loaded a snapshot would have a Decimal, and the
     others an int. An int for a float is restored as it was, except in a dict key or a set item.
     """
     for node in types_in(kind):
@@ -219,7 +219,7 @@ def _default_problems(kind: Any) -> Iterator[Problem]:
 
 
 def _is_hashed(part: HasFields, kind: Any) -> bool:
-    """Whether ``kind`` has this part inside a dict key or a set item."""
+    """Whether `kind` has this part inside a dict key or a set item."""
     hashed: list[msgspec.inspect.Type] = []
     for node in types_in(kind):
         if isinstance(node, msgspec.inspect.DictType):
@@ -249,7 +249,7 @@ def _missing_decorators(kind: type) -> Iterator[Problem]:
 
 @cache
 def _class_data(kind: type) -> list[tuple[type, str]]:
-    """Find ``items = []`` in a class: it looks like a field, but all copies would share it."""
+    """Find `items = []` in a class: it looks like a field, but all copies would share it."""
     records = msgspec.inspect.StructType, msgspec.inspect.DataclassType
     kinds = [kind, *(node.cls for node in types_in(kind) if isinstance(node, records))]
     bases = dict.fromkeys(base for kind in kinds for base in (get_origin(kind) or kind).__mro__)

@@ -12,14 +12,12 @@ warning may cause an election, which is better than waiting longer for a leader 
 
 from wraft.core._consensus import replication
 from wraft.core._consensus.effects import Send
-from wraft.core._consensus.extensions import amnesia
 from wraft.core._consensus.progress import REPLICATE
 from wraft.core._consensus.state import RaftState
-from wraft.core._wire.messages import AppendReply
 
 
 def keep_alive(raft: RaftState, now: float) -> list[Send]:
-    """Return the messages to send, given that this member has been busy since ``raft.now``."""
+    """Return the messages to send, given that this member has been busy since `raft.now`."""
     blocked = now - raft.now
     raft.now = now
     raft.pending_writes.last_progress += blocked

@@ -14,7 +14,17 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from wraft.core._config import DEFAULT_QUOTA
-from wraft.core._types import ANY_APP, CLOSED, DRAFT, Count, Name, NodeId, Release, Requester, is_keeper
+from wraft.core._types import (
+    ANY_APP,
+    CLOSED,
+    DRAFT,
+    Count,
+    Name,
+    NodeId,
+    Release,
+    Requester,
+    is_keeper,
+)
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core.errors import InvariantBroken
 
@@ -28,29 +38,29 @@ A removed member without a tombstone is like any non-member: a leader may add it
 """
 
 MAX_CHOSEN: Final = 64
-"""How many of the newest ``chosen`` members are kept. Those of the last change always are."""
+"""How many of the newest `chosen` members are kept. Those of the last change always are."""
 
 
 class Configuration(Struct, frozen=True, array_like=True, dict=True):
     """The members of a cluster, in sorted order, and its replicated settings.
 
-    - ``outgoing``: the old voters while the configuration is joint; otherwise empty.
-    - ``demoted``: the outgoing voters that become learners.
-    - ``tombstones``: the members that clients have removed, newest last.
-    - ``target_size``: how many voters to grow to; 0 means the leader's ``Config.target_size``.
-    - ``change``: the name of the last change that a client requested.
-    - ``cluster``: the cluster id, chosen at bootstrap; "" until the member has a configuration.
-    - ``survivor``: the member and time of the forced recovery that began this ``generation``.
-    - ``chosen``: the members whose roles a client has set, newest last. The leader does not change
-      these roles automatically (``membership.automatic``).
-    - ``forced_at``: when this generation began (``interfaces.RecoveryAwareState``).
-    - ``quota_bytes``: the state quota for subsequent commands.
-    - ``awaits_voters``: the cluster began with one voter and expects more (``bootstrap``).
-    - ``app``: the name of the State of the member that bootstrapped the cluster.
-    - ``metadata``: sorted pairs of name and value (``Admin.set_metadata``).
-    - ``by``, ``via``: who requested this entry, and through which member; "" if it was automatic.
-    - ``release``: the release that applies subsequent commands (``extensions.releases``), or
-      ``DRAFT``.
+    - `outgoing`: the old voters while the configuration is joint; otherwise empty.
+    - `demoted`: the outgoing voters that become learners.
+    - `tombstones`: the members that clients have removed, newest last.
+    - `target_size`: how many voters to grow to; 0 means the leader's `Config.target_size`.
+    - `change`: the name of the last change that a client requested.
+    - `cluster`: the cluster id, chosen at bootstrap; "" until the member has a configuration.
+    - `survivor`: the member and time of the forced recovery that began this `generation`.
+    - `chosen`: the members whose roles a client has set, newest last. The leader does not change
+      these roles automatically (`membership.automatic`).
+    - `forced_at`: when this generation began (`interfaces.RecoveryAwareState`).
+    - `quota_bytes`: the state quota for subsequent commands.
+    - `awaits_voters`: the cluster began with one voter and expects more (`bootstrap`).
+    - `app`: the name of the State of the member that bootstrapped the cluster.
+    - `metadata`: sorted pairs of name and value (`Admin.set_metadata`).
+    - `by`, `via`: who requested this entry, and through which member; "" if it was automatic.
+    - `release`: the release that applies subsequent commands (`extensions.releases`), or
+      `DRAFT`.
     """
 
     voters: tuple[NodeId, ...] = ()
@@ -110,7 +120,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
 
     @cached_property
     def keepers(self) -> frozenset[NodeId]:
-        """The keepers among the voters of both majorities (``extensions.keepers``)."""
+        """The keepers among the voters of both majorities (`extensions.keepers`)."""
         return frozenset(filter(is_keeper, self.all_voters))
 
     @cached_property
@@ -150,7 +160,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
         )
 
     def tombstones_with(self, removed: Iterable[NodeId]) -> tuple[NodeId, ...]:
-        """Return the tombstones after these members were removed, at most ``MAX_TOMBSTONES``."""
+        """Return the tombstones after these members were removed, at most `MAX_TOMBSTONES`."""
         removed = frozenset(removed)
         new = sorted(removed - set(self.tombstones))
         if not new:
@@ -194,7 +204,7 @@ def encoded_size(part: object) -> int:
 
 
 def is_configuration(data: bytes) -> bool:
-    """Whether ``data`` is valid in a CONFIGURATION entry. Check every entry from a peer."""
+    """Whether `data` is valid in a CONFIGURATION entry. Check every entry from a peer."""
     try:
         _decode(data)
     except msgspec.DecodeError:

@@ -1,4 +1,4 @@
-"""The inputs and the output of ``Raft.step``."""
+"""The inputs and the output of `Raft.step`."""
 
 from collections.abc import Mapping, Sequence
 from types import MappingProxyType
@@ -16,16 +16,16 @@ from wraft.core._wire.records import Incarnation
 
 
 class Received(Struct, frozen=True):
-    """A message arrived. The transport has authenticated ``sender``."""
+    """A message arrived. The transport has authenticated `sender`."""
 
     sender: NodeId
     message: Message
 
 
 class Proposed(Struct, frozen=True):
-    """A client of this member proposes a command, of at most ``MAX_PROPOSAL_BYTES``.
+    """A client of this member proposes a command, of at most `MAX_PROPOSAL_BYTES`.
 
-    ``request`` identifies it in ``Output.resolved`` or ``Output.answers``.
+    `request` identifies it in `Output.resolved` or `Output.answers`.
     """
 
     request: RequestId
@@ -33,7 +33,7 @@ class Proposed(Struct, frozen=True):
 
 
 class ReadRequested(Struct, frozen=True):
-    """A client of this member requests a linearizable read. ``Output.reads`` says when it is ready.
+    """A client of this member requests a linearizable read. `Output.reads` says when it is ready.
 
     Messages can be lost, so the client must retry, each time with a number that this member has
     never used, even before a restart.
@@ -45,8 +45,8 @@ class ReadRequested(Struct, frozen=True):
 class OperationRequested(Struct, frozen=True):
     """A client of this member requests an operation from the leader, or a log survey.
 
-    The leader's reply appears in ``Output.replies``, and replies to a survey in
-    ``Raft.log_summaries``. Retry under the same name: the operation is performed only once.
+    The leader's reply appears in `Output.replies`, and replies to a survey in
+    `Raft.log_summaries`. Retry under the same name: the operation is performed only once.
     """
 
     operation: Operation | LogSurvey
@@ -65,16 +65,16 @@ class Applied(Struct, frozen=True):
 
 
 class UpgradeOffered(Struct, frozen=True):
-    """This member has migrated a copy of its state to its own release, ``new``."""
+    """This member has migrated a copy of its state to its own release, `new`."""
 
     old: Release
     new: Release
 
 
 class ApplyFailed(Struct, frozen=True):
-    """The state cannot apply an entry or a snapshot (``extensions.releases``).
+    """The state cannot apply an entry or a snapshot (`extensions.releases`).
 
-    It reflects all entries up to ``applied_index`` (0 if unknown), and gets no more until a
+    It reflects all entries up to `applied_index` (0 if unknown), and gets no more until a
     restart.
     """
 
@@ -82,7 +82,7 @@ class ApplyFailed(Struct, frozen=True):
 
 
 class SnapshotTaken(Struct, frozen=True):
-    """``data`` is the state after entry ``index``, which must be ``Raft.applied_index``."""
+    """`data` is the state after entry `index`, which must be `Raft.applied_index`."""
 
     index: Index
     data: bytes
@@ -97,17 +97,17 @@ class PeersChanged(Struct, frozen=True):
 
 
 class HeaderReceived(Struct, frozen=True):
-    """A peer's header has changed (``membership.other_clusters``)."""
+    """A peer's header has changed (`membership.other_clusters`)."""
 
     peer: NodeId
     header: Header
 
 
 class Unreachable(Struct, frozen=True):
-    """The transport could not send a message to ``peer``.
+    """The transport could not send a message to `peer`.
 
-    ``next_index`` is the message's first entry; all earlier ones were sent. If it is 0, anything
-    unacknowledged may be lost. ``offset`` is set if the message was a snapshot chunk.
+    `next_index` is the message's first entry; all earlier ones were sent. If it is 0, anything
+    unacknowledged may be lost. `offset` is set if the message was a snapshot chunk.
     """
 
     peer: NodeId
@@ -116,7 +116,7 @@ class Unreachable(Struct, frozen=True):
 
 
 class Bootstrap(Struct, frozen=True):
-    """Start a cluster with this id, unless one is known (``_consensus.membership.bootstrap``)."""
+    """Start a cluster with this id, unless one is known (`_consensus.membership.bootstrap`)."""
 
     cluster: str
     awaits_voters: bool = False
@@ -153,7 +153,7 @@ Input: TypeAlias = (
 class Write(Struct, frozen=True):
     """A journal record, which must be persisted atomically.
 
-    The log is truncated from ``truncate_from`` (unless that is 0), then ``entries`` are appended.
+    The log is truncated from `truncate_from` (unless that is 0), then `entries` are appended.
     """
 
     id: WriteId
@@ -165,13 +165,13 @@ class Write(Struct, frozen=True):
     """The term, the vote, the configuration or the incarnation is new, and must never be lost."""
     commit_index: Index = 0
     incarnation: Incarnation | None = None
-    """Not None if and only if ``sync`` is set."""
+    """Not None if and only if `sync` is set."""
 
 
 class Checkpoint(Struct, frozen=True):
-    """A journal record that replaces all earlier ones. It is numbered like a ``Write``.
+    """A journal record that replaces all earlier ones. It is numbered like a `Write`.
 
-    ``entries`` start after ``base_index``, which may be before the snapshot.
+    `entries` start after `base_index`, which may be before the snapshot.
     """
 
     id: WriteId
@@ -184,11 +184,11 @@ class Checkpoint(Struct, frozen=True):
     commit_index: Index
     incarnation: Incarnation = Incarnation()
     sync: bool = False
-    """As in a ``Write``. If set, a synced record with these changes must be stored first."""
+    """As in a `Write`. If set, a synced record with these changes must be stored first."""
 
 
 class Send(Struct):
-    """A message to each peer in ``to``. Send it only when the write ``after`` is durable."""
+    """A message to each peer in `to`. Send it only when the write `after` is durable."""
 
     to: tuple[NodeId, ...]
     message: Message
@@ -196,24 +196,24 @@ class Send(Struct):
 
 
 class Output(Struct):
-    """The effects of a step. Execute ``install`` and then ``apply`` before the next step.
+    """The effects of a step. Execute `install` and then `apply` before the next step.
 
-    Everything else may happen in any order, subject to ``Send.after``.
+    Everything else may happen in any order, subject to `Send.after`.
     """
 
     deadline: float
-    """The latest time at which to call ``step`` again, or ``inf`` if there is no need."""
+    """The latest time at which to call `step` again, or `inf` if there is no need."""
     write: Write | Checkpoint | None = None
     sends: Sequence[Send] = []
     install: Snapshot | None = None
     """A snapshot with which to replace the state."""
     apply: Sequence[Entry] = ()
     resolved: Mapping[Index, tuple[NodeId, RequestId]] = MappingProxyType({})
-    """The entries of ``apply`` that were proposed to this leader, and by whom, or ``LOCAL``."""
+    """The entries of `apply` that were proposed to this leader, and by whom, or `LOCAL`."""
     answers: Sequence[Answer] = ()
-    """The results of this member's proposals that are not in ``resolved``."""
+    """The results of this member's proposals that are not in `resolved`."""
     reads: Sequence[RequestId] = ()
-    """Reads that are linearizable after ``apply`` is applied and before the next step."""
+    """Reads that are linearizable after `apply` is applied and before the next step."""
     replies: Sequence[OperationReply] = ()
     incompatible: Sequence[tuple[NodeId, str]] = ()
     """Peers that sent data in a newer format, with a message for the user."""

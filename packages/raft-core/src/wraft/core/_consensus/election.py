@@ -49,7 +49,7 @@ def on_election_timeout(raft: RaftState, *, pre_vote: bool = True) -> None:
 
 
 def on_disconnected(raft: RaftState, lost: frozenset[NodeId]) -> None:
-    """Start an election soon if the leader is among ``lost``: its process has probably ended.
+    """Start an election soon if the leader is among `lost`: its process has probably ended.
 
     The remaining voters wait one heartbeat interval, two intervals, and so on. This avoids split
     votes, and gives a leader that is still running time to reconnect. Voters that still hear from
@@ -104,7 +104,13 @@ def _request_votes(raft: RaftState, *, pre: bool, transfer: bool = False) -> Non
         return
     log = raft.log
     term = raft.next_term() if pre else raft.term
-    message = RequestVote(term=term, last_log_index=log.last_index, last_log_term=log.last_term, pre=pre, transfer=transfer)
+    message = RequestVote(
+        term=term,
+        last_log_index=log.last_index,
+        last_log_term=log.last_term,
+        pre=pre,
+        transfer=transfer,
+    )
     raft.send(others, message, durable=not pre)
 
 
@@ -125,7 +131,7 @@ def on_vote_reply(raft: RaftState, sender: NodeId, message: VoteReply) -> None:
 
 
 def count_vote(raft: RaftState, candidacy: Candidacy, voter: NodeId, *, granted: bool) -> None:
-    """Count the vote or pre-vote of ``voter``. Only its first reply counts."""
+    """Count the vote or pre-vote of `voter`. Only its first reply counts."""
     candidacy.votes.setdefault(voter, granted)
     _finish_election(raft, candidacy)
 
@@ -166,4 +172,8 @@ def on_request_vote(raft: RaftState, sender: NodeId, message: RequestVote) -> No
         term = raft.term
         if granted and raft.voted_for != sender:
             raft.vote_for(sender)
-    raft.send((sender,), VoteReply(term=term, granted=granted, pre=message.pre), durable=not raft.replies_early())
+    raft.send(
+        (sender,),
+        VoteReply(term=term, granted=granted, pre=message.pre),
+        durable=not raft.replies_early(),
+    )

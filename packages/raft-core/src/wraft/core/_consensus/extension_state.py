@@ -1,4 +1,4 @@
-"""The state of each extension. ``RaftState`` contains it, and ``extensions`` has the rules."""
+"""The state of each extension. `RaftState` contains it, and `extensions` has the rules."""
 
 from collections import defaultdict, deque
 from math import inf
@@ -55,7 +55,7 @@ class Idleness(Struct):
 
 
 class Poll(Struct):
-    """What the keepers have replied to a member without a leader (``fetching``)."""
+    """What the keepers have replied to a member without a leader (`fetching`)."""
 
     source: NodeId | None = None
     """The keeper whose log this member fetches."""
@@ -69,14 +69,14 @@ class Poll(Struct):
 
 
 class Download(Struct):
-    """The signed log of a keeper that the configuration does not name (``fetching``)."""
+    """The signed log of a keeper that the configuration does not name (`fetching`)."""
 
     commit_index: Index
     """This member's commit index when the download began."""
     header: Header
     """The keeper's, which the signatures cover. All parts must come with the same one."""
     log: Log
-    """The entries after that index, or after ``snapshot``."""
+    """The entries after that index, or after `snapshot`."""
     snapshot: Snapshot | None = None
     incoming: IncomingSnapshot | None = None
     voters: frozenset[NodeId] = frozenset()
@@ -98,7 +98,7 @@ class Keepers(Struct):
     """Drawn once per start, so that a keeper cannot force elections until two terms are equal."""
 
     def next_term(self, term: Term, rng: Random) -> Term:
-        """Return the term after ``term`` that ends in this member's random part."""
+        """Return the term after `term` that ends in this member's random part."""
         if self.random_part is None:
             self.random_part = rng.getrandbits(RANDOM_BITS)
         return ((term >> RANDOM_BITS) + 1) << RANDOM_BITS | self.random_part
@@ -117,11 +117,11 @@ class Lagging(Struct):
     """The time and the commit index of a leader's latest heartbeats."""
 
 
-class Code(Struct):
+class ReleaseState(Struct):
     """What this member's program can apply."""
 
     release: Release | None = None
-    """Its own release, ``DRAFT``, or None if its code has no source."""
+    """Its own release, `DRAFT`, or None if its code has no source."""
     upgrade: tuple[Release, Release] | None = None
     """An earlier release whose state it has migrated, and its own."""
     can_apply: bool = True
@@ -144,13 +144,13 @@ class ResponseTime:
         self._average = inf
 
     def on_sent(self, last_index: Index, now: float) -> None:
-        """Record that entries up to ``last_index`` were sent. Retransmissions are ignored."""
+        """Record that entries up to `last_index` were sent. Retransmissions are ignored."""
         unacknowledged = self._unacknowledged
         if not unacknowledged or unacknowledged[-1][0] < last_index:
             unacknowledged.append((last_index, now))
 
     def on_acknowledged(self, match_index: Index, now: float) -> None:
-        """Record that the member has all entries up to ``match_index``."""
+        """Record that the member has all entries up to `match_index`."""
         unacknowledged = self._unacknowledged
         taken = None
         while unacknowledged and unacknowledged[0][0] <= match_index:
@@ -160,7 +160,7 @@ class ResponseTime:
             self._average = taken if average == inf else average + SMOOTHING * (taken - average)
 
     def expected(self, now: float) -> float:
-        """Return the expected response time in seconds, or ``inf`` before the first reply.
+        """Return the expected response time in seconds, or `inf` before the first reply.
 
         An overdue reply counts with the time elapsed so far, because the member may be down.
         """

@@ -1,10 +1,10 @@
-"""Fetching: a member without a leader catches up from the keepers (``keepers``).
+"""Fetching: a member without a leader catches up from the keepers (`keepers`).
 
 A member that hears from no leader *polls* the connected keepers. If one has a more up-to-date log,
 the member fetches it. If a majority of them also hear from no leader, it starts an ordinary
 election. A member can therefore make progress even if no other member is running.
 
-Fetching is safe for any member, including a voter (``docs/explanation/keepers.md`` has the proof):
+Fetching is safe for any member, including a voter (`docs/explanation/keepers.md` has the proof):
 
 - It accepts entries only from a log that is more up to date than its own, and adopts the term with
   them. Such a log has every entry that this member's acknowledgements could commit.
@@ -206,10 +206,10 @@ def _take(raft: RaftState, keeper: NodeId, reply: FetchReply) -> FetchLog | None
 
 
 def _merge(raft: RaftState, entries: Sequence[Entry], last_term: Term) -> None:
-    """Merge entries from a log that ends in ``last_term``.
+    """Merge entries from a log that ends in `last_term`.
 
     The entries that they replace may have come from the leader of a later term, which would mistake
-    this member for a clone (``clones``). The member therefore leaves that term.
+    this member for a clone (`clones`). The member therefore leaves that term.
     """
     if follower.merge(raft, entries) and last_term < raft.term:
         raft.become_follower(raft.term + 1, None)
@@ -224,7 +224,9 @@ def _take_chunk(raft: RaftState, keeper: NodeId, chunk: InstallSnapshot) -> Fetc
         raft.become_follower(raft.term, None)
     elif chunk.digest == raft.unreadable_digest:
         return None
-    return FetchLog(after=raft.commit_index, limit=raft.config.max_append_bytes, offset=raft.incoming_offset)
+    return FetchLog(
+        after=raft.commit_index, limit=raft.config.max_append_bytes, offset=raft.incoming_offset
+    )
 
 
 def _count(raft: RaftState, current: Poll, keeper: NodeId, reply: FetchReply) -> None:
@@ -313,7 +315,9 @@ def _on_unnamed_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> Non
 
 def _next_request(raft: RaftState, download: Download) -> FetchLog:
     offset = 0 if download.incoming is None else download.incoming.offset
-    return FetchLog(after=download.log.last_index, limit=raft.config.max_append_bytes, offset=offset)
+    return FetchLog(
+        after=download.log.last_index, limit=raft.config.max_append_bytes, offset=offset
+    )
 
 
 def _extend(raft: RaftState, keeper: NodeId, download: Download, reply: FetchReply) -> bool:
@@ -344,7 +348,7 @@ def _extend(raft: RaftState, keeper: NodeId, download: Download, reply: FetchRep
 
 
 def _take_download(raft: RaftState, download: Download, term: Term) -> None:
-    """Adopt the signed log. It names the keeper, so adopt its ``term`` too, and poll it again."""
+    """Adopt the signed log. It names the keeper, so adopt its `term` too, and poll it again."""
     log = download.log
     snapshot = download.snapshot
     raft.survivor = download.header.survivor

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from wraft.core._consensus.configuration import is_configuration
 from wraft.core._consensus.effects import Proposed
-from wraft.core._consensus.extensions import amnesia, idle_heartbeats, keepers, lagging
+from wraft.core._consensus.extensions import idle_heartbeats, keepers, lagging
 from wraft.core._consensus.membership.other_clusters import is_separate
 from wraft.core._consensus.state import RaftState
 from wraft.core._types import CONFIGURATION, FOLLOWER, ROUND_MASK, Entry, Index, NodeId, Term
@@ -18,7 +18,6 @@ from wraft.core._wire.messages import (
     NOT_LEADER,
     Answer,
     AppendEntries,
-    AppendReply,
     Forward,
     ForwardedProposal,
     ForwardReply,
@@ -83,7 +82,7 @@ def _recognize_leader(raft: RaftState, sender: NodeId, message: AppendEntries) -
 
 
 def are_valid(entries: Sequence[Entry], index: Index, term: Term, last_term: Term) -> bool:
-    """Whether entries are valid after entry ``index`` of ``term``, up to ``last_term``."""
+    """Whether entries are valid after entry `index` of `term`, up to `last_term`."""
     for entry in entries:
         index += 1
         if entry.index != index or not term <= entry.term <= last_term:
@@ -164,7 +163,7 @@ def accept_answers(raft: RaftState, answers: Sequence[Answer]) -> None:
     """Accept final answers to proposals, whoever sends them.
 
     Results are final, and so is the rejection of a command that the leader cannot decode. Other
-    rejections are ignored, because a duplicate of the ``Forward`` may have been appended. The
+    rejections are ignored, because a duplicate of the `Forward` may have been appended. The
     proposer retries and gets the result.
     """
     raft.answers += [answer for answer in answers if answer.status in _FINAL]

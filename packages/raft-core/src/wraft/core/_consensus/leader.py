@@ -129,7 +129,7 @@ def on_proposals(
     origin: NodeId,
     proposals: Sequence[Proposed | ForwardedProposal],
 ) -> None:
-    """Append proposals from the member ``origin`` (or ``LOCAL``), ignoring duplicates.
+    """Append proposals from the member `origin` (or `LOCAL`), ignoring duplicates.
 
     A proposal is rejected if it is too large, or would exceed the limit on uncommitted bytes. All
     are rejected during a leadership transfer (or the successor might never catch up), while a new

@@ -20,7 +20,7 @@ _KEPT_FOR_DISPLAY: Final = 4
 
 
 def follow(entries: Sequence[Entry], index: Index, term: Term) -> bool:
-    """Whether ``entries`` can follow entry ``index`` of ``term``: no gap, and no lower term."""
+    """Whether `entries` can follow entry `index` of `term`: no gap, and no lower term."""
     for entry in entries:
         index += 1
         if entry.index != index or entry.term < term:
@@ -34,7 +34,7 @@ def _term(entry: Entry) -> Term:
 
 
 class Log:
-    """The entries after ``base_index``, which is the last compacted one, or 0.
+    """The entries after `base_index`, which is the last compacted one, or 0.
 
     The attributes are read-only.
 
@@ -52,7 +52,7 @@ class Log:
         self.last_index: Index = base_index
         self.last_term: Term = base_term
         self.last_compacted: list[Entry] = []
-        """A few entries up to ``base_index``, only for display."""
+        """A few entries up to `base_index`, only for display."""
         self._entries: list[Entry] = []
         self.append(entries)
 
@@ -80,19 +80,25 @@ class Log:
         return found
 
     def entry(self, index: Index) -> Entry:
-        """Return an entry. :raises IndexError: it is compacted or missing."""
+        """Return an entry.
+
+        :raises IndexError: it is compacted or missing
+        """
         offset = index - self.base_index
         if not 0 < offset <= len(self._entries):
             raise IndexError(f"no entry {index}: the log has {self.first_index}..{self.last_index}")
         return self._entries[offset - 1]
 
     def slice(self, start: Index, stop: Index) -> list[Entry]:
-        """Return the entries in ``range(start, stop)``. ``start`` must not be compacted."""
+        """Return the entries in `range(start, stop)`. `start` must not be compacted."""
         base = self.base_index + 1
         return self._entries[start - base : stop - base]
 
     def append(self, entries: Sequence[Entry]) -> None:
-        """Append entries. :raises InvariantBroken: they leave a gap, or a term decreases."""
+        """Append entries.
+
+        :raises InvariantBroken: they leave a gap, or a term decreases
+        """
         index, term = self.last_index, self.last_term
         for entry in entries:
             if entry.index != index + 1 or entry.term < term:
@@ -104,13 +110,13 @@ class Log:
         self.last_index, self.last_term = index, term
 
     def truncate_from(self, index: Index) -> None:
-        """Remove entry ``index`` and all after it."""
+        """Remove entry `index` and all after it."""
         del self._entries[max(index - self.base_index - 1, 0) :]
         self.last_index = self.base_index + len(self._entries)
         self.last_term = self._entries[-1].term if self._entries else self.base_term
 
     def compact(self, index: Index) -> None:
-        """Remove entry ``index`` and all before it, but keep its term.
+        """Remove entry `index` and all before it, but keep its term.
 
         :raises IndexError: it is compacted or missing
         """
@@ -122,7 +128,7 @@ class Log:
         self.base_term = term
 
     def reset(self, index: Index, term: Term) -> None:
-        """Remove all entries: a snapshot up to entry ``index`` of ``term`` replaces them."""
+        """Remove all entries: a snapshot up to entry `index` of `term` replaces them."""
         self._entries.clear()
         self.last_compacted.clear()
         self.base_index = self.last_index = index
@@ -134,10 +140,10 @@ class Log:
         return last_term > ours or (last_term == ours and last_index >= self.last_index)
 
     def agreement_hint(self, index: Index, term: Term) -> Index:
-        """Return where this log may agree with one that has ``term`` at ``index``.
+        """Return where this log may agree with one that has `term` at `index`.
 
-        This is the last entry up to ``index`` whose term is at most ``term``. Terms never decrease
-        within a log, so no later entry up to ``index`` can agree. Leader and follower both use this
+        This is the last entry up to `index` whose term is at most `term`. Terms never decrease
+        within a log, so no later entry up to `index` can agree. Leader and follower both use this
         to skip whole terms, instead of one entry per round trip (paper, end of section 5.3).
         """
         hint = min(index, self.last_index)
@@ -150,11 +156,11 @@ class Log:
 
 
 class Snapshot(Struct, frozen=True, array_like=True):
-    """The state after applying all entries up to ``index``, whose term is ``term``.
+    """The state after applying all entries up to `index`, whose term is `term`.
 
-    ``data`` is the encoded state machine. ``configuration`` is the one in effect at ``index``, from
-    entry ``configuration_index``. ``term_starts`` lists the newest random terms, each with its
-    first index (``extensions.keepers``).
+    `data` is the encoded state machine. `configuration` is the one in effect at `index`, from
+    entry `configuration_index`. `term_starts` lists the newest random terms, each with its
+    first index (`extensions.keepers`).
     """
 
     index: Index
@@ -259,14 +265,14 @@ class IncomingSnapshot:
 class Restored(Struct):
     """The contents of a journal. The defaults are those of an empty one.
 
-    Built by ``_journal.records.restore``, and passed to ``Raft``.
+    Built by `_journal.records.restore`, and passed to `Raft`.
     """
 
     node_id: NodeId
     term: Term = 0
     voted_for: NodeId | None = None
     entries: list[Entry] = []
-    """The log after ``base_index``."""
+    """The log after `base_index`."""
     sequence: int = 0
     """The number of the last record."""
     commit_index: Index = 0
@@ -285,4 +291,4 @@ class Restored(Struct):
     digest: DigestRecord | None = None
     """The latest digest of an entry after the snapshot."""
     incarnation: Incarnation = Incarnation()
-    """Whether the journal may lack acknowledged records, see ``extensions.amnesia``."""
+    """Whether the journal may lack acknowledged records, see `extensions.amnesia`."""

@@ -37,7 +37,7 @@ class PeerProgress:
     """The progress of one peer.
 
     :param next_index: the first entry to send
-    :param now: the time in seconds, as for ``Raft.step``
+    :param now: the time in seconds, as for `Raft.step`
     """
 
     __slots__ = (
@@ -64,13 +64,13 @@ class PeerProgress:
         """The highest commit index that was sent to the peer."""
         self.last_heard = now
         self.read_round = 0
-        """The latest round of ``_consensus.reads`` that the peer has acknowledged."""
+        """The latest round of `_consensus.reads` that the peer has acknowledged."""
         self.snapshot: OutgoingSnapshot | None = None
         self.upload: OutgoingSnapshot | None = None
         """A snapshot sent to a keeper alongside the entries, so that it can compact its log.
         """
         self.checked_epoch: int | None = None
-        """The memory epoch in which the peer has recovered, if known (``extensions.amnesia``)."""
+        """The memory epoch in which the peer has recovered, if known (`extensions.amnesia`)."""
         self._window: deque[Index] = deque()
         """The last index of each unacknowledged message."""
 
@@ -84,7 +84,7 @@ class PeerProgress:
         return self.state is PROBE or len(self._window) < max_messages
 
     def on_sent(self, last_index: Index) -> None:
-        """Record that entries up to ``last_index`` were sent."""
+        """Record that entries up to `last_index` were sent."""
         if self.state is PROBE:
             self.paused = True
             return
@@ -92,9 +92,9 @@ class PeerProgress:
         self._window.append(last_index)
 
     def on_accepted(self, match_index: Index) -> bool:
-        """Record that the peer has the log up to ``match_index``. Return whether that is news.
+        """Record that the peer has the log up to `match_index`. Return whether that is news.
 
-        A late reply never decreases ``match_index``.
+        A late reply never decreases `match_index`.
         """
         window = self._window
         while window and window[0] <= match_index:
@@ -111,14 +111,14 @@ class PeerProgress:
         return is_new
 
     def replicate(self) -> None:
-        """Send all entries after ``match_index`` without waiting. The log must contain them."""
+        """Send all entries after `match_index` without waiting. The log must contain them."""
         self.state = REPLICATE
         self.snapshot = None
         self.paused = False
         self.next_index = self.match_index + 1
 
     def on_rejected(self, prev_log_index: Index, agreement: Index) -> bool:
-        """Handle a rejection: the peer has a different entry at ``prev_log_index``, or none.
+        """Handle a rejection: the peer has a different entry at `prev_log_index`, or none.
 
         If the peer had acknowledged that entry, its storage has lost it, and it is sent again.
         Returns False if the reply is stale.
@@ -141,7 +141,7 @@ class PeerProgress:
         return True
 
     def on_unsent(self, next_index: Index) -> None:
-        """Arrange to resend from ``next_index``, because the transport could not send it."""
+        """Arrange to resend from `next_index`, because the transport could not send it."""
         if self.state is SNAPSHOT:
             return
         self.paused = True
@@ -170,7 +170,7 @@ class PeerProgress:
         self.probe(next_index)
 
     def send_snapshot(self, encoded: EncodedSnapshot) -> "OutgoingSnapshot":
-        """Start sending a snapshot, because the entries at ``next_index`` are compacted."""
+        """Start sending a snapshot, because the entries at `next_index` are compacted."""
         self.state = SNAPSHOT
         self.upload = None
         self.snapshot = snapshot = OutgoingSnapshot(encoded)
@@ -182,7 +182,7 @@ class PeerProgress:
 class OutgoingSnapshot:
     """A snapshot that a leader sends to one peer.
 
-    ``sent`` runs ahead of ``acknowledged`` by up to a window. Each heartbeat is a *probe* that asks
+    `sent` runs ahead of `acknowledged` by up to a window. Each heartbeat is a *probe* that asks
     how many bytes have arrived. If a probe sent after the last chunk reports fewer bytes than were
     sent, chunks were lost and are resent. Replies to earlier probes prove nothing: on a slow
     connection, chunks can take many heartbeats, and resending them would only congest it.
@@ -235,7 +235,7 @@ class OutgoingSnapshot:
         return start, data
 
     def on_reply(self, offset: int, probe: int) -> None:
-        """The peer has ``offset`` bytes. ``probe`` is 0 if this is the reply to a chunk."""
+        """The peer has `offset` bytes. `probe` is 0 if this is the reply to a chunk."""
         offset = max(0, min(offset, len(self.encoded.payload)))
         if offset > self.acknowledged:
             self.acknowledged = offset
@@ -250,6 +250,6 @@ class OutgoingSnapshot:
         self.paused = self.probes_now = True
 
     def on_unsent(self, offset: int) -> None:
-        """The transport could not send the chunk at ``offset``. Wait for the next probe."""
+        """The transport could not send the chunk at `offset`. Wait for the next probe."""
         self.sent = max(min(self.sent, offset), self.acknowledged)
         self.paused = True

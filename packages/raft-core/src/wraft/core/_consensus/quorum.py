@@ -34,7 +34,7 @@ def quorum_reached(
 
 
 def majority_value(voters: Collection[NodeId], value_of: Callable[[NodeId], float]) -> float:
-    """Return the highest value that a majority of ``voters`` has reached; 0 without voters.
+    """Return the highest value that a majority of `voters` has reached; 0 without voters.
 
     The value is an index, or the time at which a member was last heard from.
     """
@@ -69,7 +69,7 @@ def is_quorum(configuration: Configuration, members: Collection[NodeId]) -> bool
 
 
 def fault_tolerance(configuration: Configuration, alive: Collection[NodeId]) -> int:
-    """Return how many of the voters in ``alive`` can fail before the cluster loses its quorum.
+    """Return how many of the voters in `alive` can fail before the cluster loses its quorum.
 
     Also returns 0 if there is no quorum now.
     """

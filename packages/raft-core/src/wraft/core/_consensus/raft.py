@@ -2,7 +2,7 @@
 
 A step takes the current time and a batch of inputs, and returns the effects to execute. It has no
 clock, I/O or randomness of its own, so the same steps always produce the same results. The handlers
-are functions over ``RaftState``, in the other modules of ``consensus``.
+are functions over `RaftState`, in the other modules of `consensus`.
 """
 
 from collections.abc import Callable, Sequence
@@ -47,9 +47,11 @@ from wraft.core._consensus.extensions import amnesia, clones, keepers, releases
 from wraft.core._consensus.log import Restored
 from wraft.core._consensus.membership import bootstrap, changes, removal
 from wraft.core._consensus.state import RaftState
-from wraft.core._types import (ANY_APP, LOCAL, 
+from wraft.core._types import (
+    ANY_APP,
     FOLLOWER,
     LEADER,
+    LOCAL,
     Index,
     NodeId,
     Release,
@@ -90,16 +92,16 @@ from wraft.core._wire.messages import (
 
 
 class Raft(RaftState):
-    """The algorithm for one member. Call ``step``, and execute its output before the next call.
+    """The algorithm for one member. Call `step`, and execute its output before the next call.
 
-    This adds the driver's entry points to ``RaftState``, and has no state of its own. It is a
-    separate class because the handlers import ``RaftState``.
+    This adds the driver's entry points to `RaftState`, and has no state of its own. It is a
+    separate class because the handlers import `RaftState`.
 
-    :param restored: the contents of the journal, see ``_journal.records.restore``
+    :param restored: the contents of the journal, see `_journal.records.restore`
     :param rng: the only source of randomness, for election timeouts
     :param now: the time in seconds; it must never decrease between steps
     :param app: the name of its app
-    :param release: see ``Code.release``
+    :param release: see `ReleaseState.release`
     """
 
     def __init__(
@@ -117,11 +119,11 @@ class Raft(RaftState):
         amnesia.on_start(self, restored.incarnation)
 
     def step(self, now: float, inputs: Sequence[Input], time: Time = 0) -> Output:
-        """Handle the inputs in order, and then any timers that are due at ``now``.
+        """Handle the inputs in order, and then any timers that are due at `now`.
 
         A step without inputs is a tick, which does nothing before the last output's deadline.
 
-        :param time: what a leader writes into ``Entry.time``. The algorithm does not read it
+        :param time: what a leader writes into `Entry.time`. The algorithm does not read it
         :raises InvariantBroken: the state is inconsistent; the member must stop
         """
         self.now = now
@@ -152,7 +154,7 @@ class Raft(RaftState):
     def awaits_write(self) -> bool:
         """Whether a write becoming durable now would commit or apply an entry, or count a vote.
 
-        If not, ``Persisted`` may wait for the next inputs.
+        If not, `Persisted` may wait for the next inputs.
         """
         if self.commit_index > self.applied_index or self.role is Role.CANDIDATE:
             return True
@@ -216,7 +218,9 @@ def _accept_term(raft: RaftState, sender: NodeId, message: WithTerm) -> bool:
     elif isinstance(message, InstallSnapshot):
         raft.send((sender,), raft.append_reply(accepted=False), durable=True)
     elif isinstance(message, RequestVote):
-        rejection = VoteReply(term=raft.term, granted=False, pre=message.pre, recovering=raft.amnesia.recovering)
+        rejection = VoteReply(
+            term=raft.term, granted=False, pre=message.pre, recovering=raft.amnesia.recovering
+        )
         raft.send((sender,), rejection, durable=True)
     elif isinstance(message, ForwardReply):
         follower.accept_answers(raft, message.answers)
@@ -233,7 +237,12 @@ def _on_operation(raft: RaftState, origin: NodeId, operation: Operation) -> None
     leadership = raft.leadership
     if leadership is None:
         reason = f"{raft.node_id} is not the leader"
-        raft.reply(origin, OperationReply(name=operation.name, attempt=operation.attempt, status=TRY_AGAIN, reason=reason))
+        raft.reply(
+            origin,
+            OperationReply(
+                name=operation.name, attempt=operation.attempt, status=TRY_AGAIN, reason=reason
+            ),
+        )
     elif isinstance(operation, ForwardedChange):
         changes.on_change(raft, leadership, origin, operation)
     else:
@@ -271,7 +280,7 @@ _WITHOUT_TERM: Final = frozenset(get_args(WithoutTerm))
 _ROUTINE: Final = frozenset(
     (AppendEntries, AppendReply, Forward, ForwardReply, ReadIndex, ReadIndexReply)
 ) | {Applied, ReadRequested}
-"""The handlers of these messages and inputs clear ``RaftState.is_routine`` when they need to."""
+"""The handlers of these messages and inputs clear `RaftState.is_routine` when they need to."""
 
 # --- other inputs ---------------------------------------------------------------------------------
 
@@ -321,7 +330,9 @@ def _on_operation_requested(raft: RaftState, item: OperationRequested) -> None:
     elif raft.leader is not None:
         raft.send((raft.leader,), request)
     else:
-        raft.replies.append(OperationReply(name=request.name, attempt=request.attempt, status=NO_LEADER))
+        raft.replies.append(
+            OperationReply(name=request.name, attempt=request.attempt, status=NO_LEADER)
+        )
 
 
 def _on_peers_changed(raft: RaftState, item: PeersChanged) -> None:
@@ -362,7 +373,7 @@ INPUT_HANDLERS: Final[dict[type, Callable[[Raft, Any], None]]] = {
     Bootstrap: bootstrap.on_bootstrap,
     StepDown: _on_step_down,
 }
-"""The handler of each input, except those that ``Raft.step`` handles itself."""
+"""The handler of each input, except those that `Raft.step` handles itself."""
 
 
 # --- the end of a step: one write, the messages, and the entries to apply -------------------------
@@ -451,7 +462,7 @@ def _reply_when_durable(raft: RaftState, upto: Index) -> None:
 def _next_write(raft: RaftState) -> Write | Checkpoint | None:
     """Return a single record of everything that changed, or None if nothing did.
 
-    A new commit index alone waits up to ``Config.commit_save_delay`` for a write to carry it.
+    A new commit index alone waits up to `Config.commit_save_delay` for a write to carry it.
     """
     pending, log = raft.pending_writes, raft.log
     last = log.last_index

@@ -27,7 +27,7 @@ _READ_ROUND: Final = attrgetter("read_round")
 
 
 def on_read(raft: RaftState, origin: NodeId, request: RequestId) -> None:
-    """Handle a read by the member ``origin``, or ``LOCAL``.
+    """Handle a read by the member `origin`, or `LOCAL`.
 
     A new leader does not yet know what its predecessors committed. All of that precedes the first
     entry of its term (Leader Completeness), so a read waits for that entry.

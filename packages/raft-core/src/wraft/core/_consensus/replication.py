@@ -17,7 +17,7 @@ from wraft.core._wire.messages import AppendEntries, AppendReply, fitting
 from wraft.core.errors import InvariantBroken
 
 LEARNER_INTERVAL: Final = 0.4
-"""The heartbeat interval for learners, as a fraction of ``election_timeout``. It is short enough
+"""The heartbeat interval for learners, as a fraction of `election_timeout`. It is short enough
 that one late heartbeat does not cause a timeout.
 """
 
@@ -109,7 +109,7 @@ def on_connected(raft: RaftState, leadership: Leadership, peers: frozenset[NodeI
 def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> None:
     """Send each peer the entries it lacks, if its window allows, and a heartbeat if one is due.
 
-    Peers with the same ``next_index`` share a message. A thrifty leader holds some of them back.
+    Peers with the same `next_index` share a message. A thrifty leader holds some of them back.
     """
     notice = raft.now >= leadership.notice_deadline
     if notice:
@@ -136,7 +136,7 @@ def _send_to_peers(
     heartbeat: bool,
     notice: bool,
 ) -> None:
-    """Send each peer a snapshot, entries or an empty message, unless ``fast`` holds it back."""
+    """Send each peer a snapshot, entries or an empty message, unless `fast` holds it back."""
     log = raft.log
     behind: dict[Index, list[NodeId]] = {}
     empty: dict[Index, list[NodeId]] = {}
@@ -185,7 +185,7 @@ def _needs_notice(raft: RaftState, progress: PeerProgress) -> bool:
 def _send_missing(
     raft: RaftState, leadership: Leadership, behind: dict[Index, list[NodeId]]
 ) -> None:
-    """Send one message to a group of peers. Those that have room for more return to ``behind``."""
+    """Send one message to a group of peers. Those that have room for more return to `behind`."""
     config = raft.config
     next_index, peers = behind.popitem()
     entries = raft.log.slice(next_index, next_index + config.max_append_entries)

@@ -24,7 +24,7 @@ def on_snapshot_taken(raft: RaftState, item: SnapshotTaken) -> None:
     """Store a snapshot of this member's state, and compact the log.
 
     The snapshot is ignored if one from the leader replaced the state in the same step. After a
-    repair (``_driver.corruption``), it replaces an existing snapshot at the same index.
+    repair (`_driver.corruption`), it replaces an existing snapshot at the same index.
 
     :raises InvariantBroken: the snapshot covers an entry that this member has not applied
     """
@@ -60,7 +60,7 @@ def _last_to_compact(raft: RaftState, item: SnapshotTaken) -> Index:
     for progress in peers:
         if progress.state is SNAPSHOT:
             lowest = min(lowest, progress.next_index - 1)
-            # As many bytes as the log grows by between two snapshots (``_journal.writer``).
+            # As many bytes as the log grows by between two snapshots (`_journal.writer`).
             limit = max(limit, SNAPSHOT_BYTES, size_of_state)
     lowest = max(lowest, raft.log.base_index)
     size = 0
@@ -99,7 +99,7 @@ def send_chunks(
     encoded = outgoing.encoded
 
     def send(offset: int, data: bytes) -> None:
-        """Send a chunk or, without data, a probe whose number is ``offset``."""
+        """Send a chunk or, without data, a probe whose number is `offset`."""
         message = InstallSnapshot(
             term=raft.term,
             last_index=encoded.index,
@@ -182,7 +182,7 @@ def on_install_snapshot(raft: RaftState, sender: NodeId, message: InstallSnapsho
 
 
 def collect(raft: RaftState, sender: NodeId, chunk: InstallSnapshot) -> Snapshot | None:
-    """Add a chunk. Return the snapshot if it is complete and valid; see ``decode``."""
+    """Add a chunk. Return the snapshot if it is complete and valid; see `decode`."""
     if chunk.digest == raft.unreadable_digest:
         raft.incompatible.append((sender, _NEWER_FORMAT))
         return None
@@ -199,7 +199,7 @@ def collect(raft: RaftState, sender: NodeId, chunk: InstallSnapshot) -> Snapshot
 def decode(raft: RaftState, sender: NodeId, incoming: IncomingSnapshot) -> Snapshot | None:
     """Return a complete snapshot if it is valid.
 
-    If only a later version can read it, its digest becomes ``unreadable_digest``.
+    If only a later version can read it, its digest becomes `unreadable_digest`.
 
     :raises Diverged: it belongs to a conflicting history
     """
@@ -217,6 +217,12 @@ def decode(raft: RaftState, sender: NodeId, incoming: IncomingSnapshot) -> Snaps
 def _reply(raft: RaftState, sender: NodeId, message: InstallSnapshot, offset: int) -> None:
     probe = 0 if message.data else message.offset
     reply = SnapshotReply(
-        term=raft.term, digest=message.digest, offset=offset, probe=probe, read_round=message.read_round, memory_epoch=raft.amnesia.memory_epoch, recovering=raft.amnesia.recovering
+        term=raft.term,
+        digest=message.digest,
+        offset=offset,
+        probe=probe,
+        read_round=message.read_round,
+        memory_epoch=raft.amnesia.memory_epoch,
+        recovering=raft.amnesia.recovering,
     )
     raft.send((sender,), reply, durable=not raft.replies_early())

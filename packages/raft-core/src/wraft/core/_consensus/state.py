@@ -1,7 +1,7 @@
 """The state of one member, and the primitive operations that handlers perform on it.
 
-These change the role, vote, append, truncate and send. ``PendingWrites`` tracks the changes that
-must be persisted, and ``Leadership`` holds the state that only a leader has.
+These change the role, vote, append, truncate and send. `PendingWrites` tracks the changes that
+must be persisted, and `Leadership` holds the state that only a leader has.
 """
 
 from collections import deque
@@ -17,11 +17,11 @@ from wraft.core._consensus.configuration import Configuration, decode_configurat
 from wraft.core._consensus.effects import Send
 from wraft.core._consensus.extension_state import (
     Amnesia,
-    Code,
     FastQuorum,
     Idleness,
     Keepers,
     Lagging,
+    ReleaseState,
 )
 from wraft.core._consensus.log import (
     EncodedSnapshot,
@@ -32,11 +32,11 @@ from wraft.core._consensus.log import (
     prepare_snapshot,
 )
 from wraft.core._consensus.progress import PeerProgress
-from wraft.core._types import (ANY_APP, LOCAL,
+from wraft.core._types import (
     CONFIGURATION,
     FOLLOWER,
     LEADER,
-    RANDOM_BITS,
+    LOCAL,
     ROUND_MASK,
     Entry,
     Index,
@@ -46,10 +46,11 @@ from wraft.core._types import (ANY_APP, LOCAL,
     Term,
     WriteId,
 )
-from wraft.core._wire.messages import (AppendReply, 
+from wraft.core._wire.messages import (
     NO_HEADER,
     UNKNOWN,
     Answer,
+    AppendReply,
     ForwardedChange,
     ForwardReply,
     Header,
@@ -62,9 +63,9 @@ from wraft.core.errors import InvariantBroken
 
 
 class RaftState:
-    """The state of one member. Outside of ``consensus`` its attributes are read-only.
+    """The state of one member. Outside of `consensus` its attributes are read-only.
 
-    ``Raft`` documents the arguments.
+    `Raft` documents the arguments.
     """
 
     # CPython's fast attribute access needs either slots or fewer than 30 attributes.
@@ -134,10 +135,10 @@ class RaftState:
         self.rng = rng
         self.now = now
         self.time = 0
-        """The ``Entry.time`` of commands that this step appends."""
+        """The `Entry.time` of commands that this step appends."""
         self.node_id: NodeId = restored.node_id
         self.app = app
-        """The name of this member's State (``membership.other_clusters``), or ``ANY_APP``."""
+        """The name of this member's State (`membership.other_clusters`), or `ANY_APP`."""
 
         self.is_routine = False
         """Whether the latest step only replicated commands and confirmed reads, leaving the status
@@ -152,7 +153,7 @@ class RaftState:
         )
         self.snapshot: Snapshot | None = restored.snapshot
         self.survivor = restored.incarnation.survivor
-        """The ``Header.survivor`` that came with the first entries, and is stored with them."""
+        """The `Header.survivor` that came with the first entries, and is stored with them."""
 
         # Volatile state.
         self.role = FOLLOWER
@@ -166,31 +167,31 @@ class RaftState:
 
         # Snapshot transfers.
         self.encoded_snapshot: EncodedSnapshot | None = None
-        """``snapshot`` for peers, encoded when the first peer needs it."""
+        """`snapshot` for peers, encoded when the first peer needs it."""
         self.incoming: IncomingSnapshot | None = None
         """The part of a leader's snapshot that has arrived."""
         self.unreadable_digest: bytes | None = None
         """The digest of a leader's snapshot that only a later version can read."""
         self.wants_snapshot = False
-        """See ``Output.wants_snapshot``. Whoever sets it must clear ``is_routine``."""
+        """See `Output.wants_snapshot`. Whoever sets it must clear `is_routine`."""
 
         # Peers.
         self.connected: frozenset[NodeId] = frozenset()
         self.connected_since: dict[NodeId, float] = {}
         """When each peer's current connection to this member was established."""
         self.headers: dict[NodeId, Header] = {}
-        """The latest header of each peer (``membership.other_clusters``). The dict is replaced on
-        every change, so that ``observability`` can detect changes cheaply.
+        """The latest header of each peer (`membership.other_clusters`). The dict is replaced on
+        every change, so that `observability` can detect changes cheaply.
         """
 
-        # Members (``membership``).
+        # Members (`membership`).
         self.configurations: list[tuple[Index, Configuration]]
         """Each configuration with its index. The first was in effect before the first entry."""
         self.configuration: Configuration
         """The configuration in effect: the last in the log, committed or not (paper, section 6)."""
         self.configuration_index: Index
         self.uncommitted_configuration: float
-        """``configuration_index``; ``inf`` once this member knows that it is committed."""
+        """`configuration_index`; `inf` once this member knows that it is committed."""
         self._start_configurations(self.snapshot, restored.entries)
         self.tombstones: frozenset[NodeId] = frozenset()
         """Members that a committed configuration has removed. Their messages are ignored."""
@@ -201,14 +202,14 @@ class RaftState:
         self.removal_notice_since = inf
         """When non-members began reporting this member's removal, with no leader heard since."""
         self.log_summaries: dict[NodeId, LogSummary] = {}
-        """The replies to a log survey (``membership.bootstrap``). A new leader clears them."""
+        """The replies to a log survey (`membership.bootstrap`). A new leader clears them."""
 
         # Extensions.
         self.amnesia = Amnesia()
         self.idleness = Idleness()
         self.keepers = Keepers()
         self.lagging = Lagging()
-        self.code = Code()
+        self.code = ReleaseState()
 
         # The election timer.
         self.leader_heard = -inf
@@ -236,7 +237,7 @@ class RaftState:
     # --- roles and votes -------------------------------------------------------------------------
 
     def become_follower(self, term: Term, leader: NodeId | None) -> None:
-        """Become a follower of ``leader`` (None if unknown) in the current or a newer term."""
+        """Become a follower of `leader` (None if unknown) in the current or a newer term."""
         self.is_routine = False
         if term > self.term:
             self.term = term
@@ -276,7 +277,7 @@ class RaftState:
         return self.candidacy
 
     def next_term(self) -> Term:
-        """Return the term of this member's next election (see ``extensions.keepers``)."""
+        """Return the term of this member's next election (see `extensions.keepers`)."""
         # A keeper could set the term to just below another leader's, and then stop being a voter.
         if not (self.configuration.keepers or self.term & ROUND_MASK):
             return self.term + 1
@@ -297,7 +298,7 @@ class RaftState:
         self.reset_election_timer()
 
     def become_leader(self) -> "Leadership":
-        """Become the leader. The caller must call ``leader.start_term`` next.
+        """Become the leader. The caller must call `leader.start_term` next.
 
         :raises InvariantBroken: this member is not a candidate
         """
@@ -385,7 +386,7 @@ class RaftState:
         return self.pending_writes.waiting_time(self.now) >= self.config.heartbeat_interval / 2
 
     def storage_hangs(self) -> bool:
-        """Whether the storage has completed no write for ``Config.storage_timeout``."""
+        """Whether the storage has completed no write for `Config.storage_timeout`."""
         return self.pending_writes.is_stalled(self.now, self.config.storage_timeout)
 
     def unapplied_bytes(self) -> int:
@@ -402,7 +403,7 @@ class RaftState:
                 self._add_configuration(entry)
 
     def truncate_from(self, index: Index) -> None:
-        """Remove entry ``index`` and all after it, because they conflict with the leader's log.
+        """Remove entry `index` and all after it, because they conflict with the leader's log.
 
         :raises InvariantBroken: the entry is committed (leader completeness, paper, 5.4.3)
         """
@@ -448,7 +449,7 @@ class RaftState:
         self._use_last()
 
     def truncate_configurations(self, index: Index) -> None:
-        """Revert to the configuration before ``index``, after the log was truncated there."""
+        """Revert to the configuration before `index`, after the log was truncated there."""
         while self.configurations[-1][0] >= index:
             self.configurations.pop()
             self._use_last()
@@ -473,7 +474,7 @@ class RaftState:
 
         :param durable: send it only when everything that this step changed is durable
         """
-        # The end of the step corrects ``after`` if the step makes no write.
+        # The end of the step corrects `after` if the step makes no write.
         self.sends.append(Send(to, message, self.pending_writes.last_write + 1 if durable else 0))
 
     def replies_early(self) -> bool:
@@ -503,14 +504,18 @@ class RaftState:
         )
 
     def answer(self, origin: NodeId, answers: Sequence[Answer]) -> None:
-        """Answer proposals of the member ``origin``, or ``LOCAL``."""
+        """Answer proposals of the member `origin`, or `LOCAL`."""
         if origin != LOCAL:
-            self.send((origin,), ForwardReply(term=self.term, commit_index=0, answers=tuple(answers)), durable=True)
+            self.send(
+                (origin,),
+                ForwardReply(term=self.term, commit_index=0, answers=tuple(answers)),
+                durable=True,
+            )
         else:
             self.answers.extend(answers)
 
     def reply(self, origin: NodeId, reply: OperationReply) -> None:
-        """Reply to an operation that the member ``origin`` requested, or ``LOCAL``."""
+        """Reply to an operation that the member `origin` requested, or `LOCAL`."""
         if origin != LOCAL:
             self.send((origin,), reply)
         else:
@@ -533,7 +538,7 @@ class Candidacy(Struct):
 
 
 class Leadership(Struct, kw_only=True):
-    """The volatile state of a leader. ``RaftState.leadership`` is None in every other role."""
+    """The volatile state of a leader. `RaftState.leadership` is None in every other role."""
 
     # Replication (paper, figure 2).
     term_start: Index
@@ -541,15 +546,15 @@ class Leadership(Struct, kw_only=True):
     progress: dict[NodeId, PeerProgress] = {}
     """How much of the log each other member has."""
     max_match_index: Index = 0
-    """An upper bound on every peer's ``match_index``."""
+    """An upper bound on every peer's `match_index`."""
     thrifty: FastQuorum | None = None
-    """None unless new entries go to a fast quorum first (``extensions.thrifty``)."""
+    """None unless new entries go to a fast quorum first (`extensions.thrifty`)."""
 
     # Proposals.
     pending: dict[Index, tuple[NodeId, RequestId]] = {}
-    """Who proposed each entry that is not applied yet, or ``LOCAL``."""
+    """Who proposed each entry that is not applied yet, or `LOCAL`."""
     proposed: set[tuple[NodeId, RequestId]] = set()
-    """The values of ``pending``."""
+    """The values of `pending`."""
     uncommitted_bytes: int
 
     # When messages are due.
@@ -559,19 +564,19 @@ class Leadership(Struct, kw_only=True):
     notice_deadline: float = inf
     """When followers must be notified of a new commit index."""
     batch_deadline: float = inf
-    """When peers must be sent what was held back from them (``extensions.thrifty``)."""
+    """When peers must be sent what was held back from them (`extensions.thrifty`)."""
     may_send: bool = False
     """Whether this step has given the leader something to send. Set it in routine steps."""
 
-    # Reads (``reads``).
+    # Reads (`reads`).
     read_round: int = 0
     """The latest round, which each message to a follower carries; 0 before the first."""
     round_starts: bool = False
     """The round starts in this step: every voter must get a message."""
     waiting_reads: deque[tuple[int, Index, NodeId, RequestId]] = field(default_factory=deque)
-    """Pending reads: their round, index, origin (or ``LOCAL``) and request."""
+    """Pending reads: their round, index, origin (or `LOCAL`) and request."""
 
-    # Membership changes and leadership transfer (``membership.changes``, ``transfer``).
+    # Membership changes and leadership transfer (`membership.changes`, `transfer`).
     reconsider: bool = True
     """Whether to check in this step if the membership must change."""
     change: "PendingChange | None" = None
@@ -580,10 +585,10 @@ class Leadership(Struct, kw_only=True):
 
 
 class PendingChange(Struct):
-    """A membership change that a client requested (``_consensus.membership.changes``)."""
+    """A membership change that a client requested (`_consensus.membership.changes`)."""
 
     origin: NodeId
-    """The member to reply to, or ``LOCAL``."""
+    """The member to reply to, or `LOCAL`."""
     request: ForwardedChange
     deadline: float
     """When the new voters must have caught up."""
@@ -604,12 +609,12 @@ class CatchUpRound(Struct):
 
 
 class LeadershipTransfer(Struct):
-    """A transfer of leadership to ``target`` (``_consensus.transfer``)."""
+    """A transfer of leadership to `target` (`_consensus.transfer`)."""
 
     target: NodeId
     deadline: float
     origin: NodeId
-    """The member to reply to, or ``LOCAL``."""
+    """The member to reply to, or `LOCAL`."""
     request: TransferRequest | None
     """None if the leader started the transfer on its own initiative."""
     sent: bool = False
@@ -630,7 +635,7 @@ class PendingWrites:
 
     :param last_index: the last entry of the log, which is durable
     :param commit_index: the commit index in the journal
-    :param now: the time in seconds, as for ``Raft.step``
+    :param now: the time in seconds, as for `Raft.step`
     """
 
     __slots__ = (
@@ -674,7 +679,7 @@ class PendingWrites:
         self.configuration_index: Index = 0
         self.commit_index = commit_index
         self.save_deadline = inf
-        """When a new commit index needs a write of its own; ``inf`` if there is none."""
+        """When a new commit index needs a write of its own; `inf` if there is none."""
         self._in_flight: deque[tuple[WriteId, Index, float]] = deque()
         """Each write in flight, with the log's last index and the time at which it started."""
         self._hard_state_write: WriteId = 0
@@ -682,12 +687,12 @@ class PendingWrites:
         self.last_progress = now
 
     def save_commit_index(self, commit_index: Index, deadline: float) -> None:
-        """Write the commit index no later than ``deadline``, unless the last write has it."""
+        """Write the commit index no later than `deadline`, unless the last write has it."""
         if commit_index > self.commit_index and deadline < self.save_deadline:
             self.save_deadline = deadline
 
     def truncate(self, index: Index) -> None:
-        """Record that the log was truncated from ``index``."""
+        """Record that the log was truncated from `index`."""
         if index < self.first_unwritten:
             self.first_unwritten = index
             self.truncated_from = min(self.truncated_from or index, index)
@@ -737,7 +742,7 @@ class PendingWrites:
         return now - self._in_flight[0][2] if self._in_flight else 0.0
 
     def is_stalled(self, now: float, timeout: float) -> bool:
-        """Whether writes are in flight and none has become durable for ``timeout`` seconds.
+        """Whether writes are in flight and none has become durable for `timeout` seconds.
 
         A checkpoint may take longer, and the writes after it wait for it.
         """

@@ -49,7 +49,9 @@ def on_request(
 def _reply(
     raft: RaftState, to: NodeId, request: TransferRequest, status: OperationStatus, reason: str
 ) -> None:
-    raft.reply(to, OperationReply(name=request.name, attempt=request.attempt, status=status, reason=reason))
+    raft.reply(
+        to, OperationReply(name=request.name, attempt=request.attempt, status=status, reason=reason)
+    )
 
 
 def should_hand_over(raft: RaftState) -> bool:
@@ -90,7 +92,7 @@ def _start(
 def advance(
     raft: RaftState, leadership: Leadership, transfer: LeadershipTransfer, *, heartbeat: bool
 ) -> None:
-    """Advance a transfer: send ``TimeoutNow`` once the successor has the whole log."""
+    """Advance a transfer: send `TimeoutNow` once the successor has the whole log."""
     progress = leadership.progress.get(transfer.target)
     if progress is None or transfer.target not in raft.configuration.electable:
         _abort(raft, leadership, transfer, "it is no longer a voter")

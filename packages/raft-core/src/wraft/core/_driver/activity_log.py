@@ -20,7 +20,7 @@ _log = logging.getLogger("wraft.core")
 class ActivityLog:
     """Logs changes of role, term, leader and membership at level INFO, and votes at DEBUG.
 
-    A record's attribute ``fields`` has the same values as the event in ``wraft.core.events``.
+    A record's attribute `fields` has the same values as the event in `wraft.core.events`.
     """
 
     def __init__(self, raft: Raft) -> None:

@@ -31,7 +31,7 @@ from wraft.core.errors import MissingRelease, RaftError, StateFailed, Unsupporte
 class Applier(Struct, frozen=True):
     """Applies snapshots and committed entries, and delivers the results to their proposers.
 
-    If something cannot be applied, it sets ``StateHealth.blocked`` and ignores what follows.
+    If something cannot be applied, it sets `StateHealth.blocked` and ignores what follows.
     """
 
     machine: StateMachine
@@ -59,7 +59,7 @@ class Applier(Struct, frozen=True):
     def apply(
         self, entries: Sequence[Entry], proposers: Mapping[Index, tuple[NodeId, RequestId]]
     ) -> None:
-        """Apply entries. ``proposers`` is ``Output.resolved``."""
+        """Apply entries. `proposers` is `Output.resolved`."""
         remote: list[tuple[NodeId, Answer]] = []
         for entry in entries:
             try:
@@ -113,8 +113,8 @@ class Applier(Struct, frozen=True):
     def prepare_switch(self, raft: RaftState) -> None:
         """While an earlier release is active, migrate a copy of the state and offer this member's.
 
-        A member that ``is_lazy`` migrates once, as a trial. Any other does so after every change,
-        because it shows the copy. If ``migrate`` fails, only this member stops.
+        A member that `is_lazy` migrates once, as a trial. Any other does so after every change,
+        because it shows the copy. If `migrate` fails, only this member stops.
         """
         programs = self.machine.programs
         old = raft.configuration.release
@@ -145,7 +145,10 @@ class Applier(Struct, frozen=True):
 
 
 def install(snapshot: Snapshot, machine: StateMachine) -> None:
-    """:raises UnsupportedVersion: the snapshot cannot be read"""
+    """Replace the machine's state and quota with those of a snapshot.
+
+    :raises UnsupportedVersion: the snapshot cannot be read
+    """
     machine.restore(snapshot.data)
     machine.quota.limit = snapshot.configuration.quota_bytes
 
@@ -153,7 +156,7 @@ def install(snapshot: Snapshot, machine: StateMachine) -> None:
 def apply_again(entries: Iterable[Entry], machine: StateMachine) -> None:
     """Reapply entries whose results the clients and observers have already received.
 
-    Call ``Programs.update_own`` afterwards.
+    Call `Programs.update_own` afterwards.
 
     :raises UnsupportedVersion, StateFailed: an entry cannot be applied
     """
@@ -166,7 +169,7 @@ def apply_again(entries: Iterable[Entry], machine: StateMachine) -> None:
 
 
 def apply_to_copy(entries: Sequence[Entry], machine: StateMachine) -> StateMachine:
-    """Return a copy of ``machine`` with these entries, up to the first that cannot be applied."""
+    """Return a copy of `machine` with these entries, up to the first that cannot be applied."""
     copy = machine.copy()
     for count, entry in enumerate(entries):
         try:

@@ -1,6 +1,6 @@
 """Tracks committed configurations, and logs each change along with who requested it.
 
-Lines go to the "wraft.audit" logger at level INFO, as described in ``docs/how_to/monitor.md``.
+Lines go to the "wraft.audit" logger at level INFO, as described in `docs/how_to/monitor.md`.
 """
 
 import logging
@@ -35,7 +35,7 @@ _PHRASES: Final = {
 
 
 class Audit:
-    """Holds the latest ``configuration`` known to be committed, and its ``index``.
+    """Holds the latest `configuration` known to be committed, and its `index`.
 
     Changes that the journal records as committed were logged before the restart.
     """
@@ -50,7 +50,7 @@ class Audit:
                 self.index, self.configuration = index, configuration
 
     def update(self) -> None:
-        """Call this after each step while ``index`` differs from ``Raft.configuration_index``.
+        """Call this after each step while `index` differs from `Raft.configuration_index`.
 
         Call it before the step's write, so that a crash can repeat a line but never lose one.
         """

@@ -1,4 +1,4 @@
-"""Measures the durations of ``Context.call_later``. This is local to a leader, not replicated."""
+"""Measures the durations of `Context.call_later`. This is local to a leader, not replicated."""
 
 from collections.abc import Iterable
 from heapq import heapify, heappop, heappush
@@ -12,12 +12,12 @@ MAX_EXPIRED: Final = 1000
 
 
 class Countdowns:
-    """A countdown for each ``call_later`` timer, from the ``update`` that first sees it."""
+    """A countdown for each `call_later` timer, from the `update` that first sees it."""
 
     def __init__(self, limit: int = MAX_EXPIRED) -> None:
         self._limit = limit
         self.expired: list[int] = []
-        """Up to ``limit`` timers to fire next. Each stays until it has fired or is cancelled."""
+        """Up to `limit` timers to fire next. Each stays until it has fired or is cancelled."""
         self._timeline = Timeline()
         self._first_unseen = 1
         self._heap: list[tuple[float, int]] = []
@@ -25,13 +25,13 @@ class Countdowns:
 
     @property
     def deadline(self) -> float:
-        """When the next countdown ends: ``-inf`` if one has, and ``inf`` if there is none."""
+        """When the next countdown ends: `-inf` if one has, and `inf` if there is none."""
         if self.expired:
             return -inf
         return self._heap[0][0] if self._heap else inf
 
     def update(self, timeline: Timeline, now: float) -> None:
-        """Start the countdowns of new timers, and bring ``expired`` up to date."""
+        """Start the countdowns of new timers, and bring `expired` up to date."""
         self._start_new(timeline, now)
         timers = timeline.timers
         heap = self._heap

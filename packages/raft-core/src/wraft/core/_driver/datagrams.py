@@ -5,7 +5,7 @@ leader. The leader therefore relays broadcasts, and datagrams for members that t
 connected to. Without a leader, only directly connected members receive them.
 
 Datagrams must not delay the algorithm's messages, so they are rate limited: after each
-transmission, the next one waits for ``_seconds_for``. Datagrams queued meanwhile are sent together.
+transmission, the next one waits for `_seconds_for`. Datagrams queued meanwhile are sent together.
 If the queue overflows, the oldest is dropped, since newer data usually supersedes it. The same
 measure limits what each peer may send to this member.
 """
@@ -51,19 +51,19 @@ class DatagramRouter(Timed):
         self._dropped = dropped
         self._transmit = transmit
         self._waiting: deque[Datagram] = deque()
-        """Their ``to`` is never None."""
+        """Their `to` is never None."""
         self._waiting_bytes = 0
         self._next_transmission = -inf
         self._received_until: dict[NodeId, float] = {}
         """When each peer would have finished sending what it sent, at twice the allowed rate."""
 
     def send(self, data: bytes, to: NodeId, now: float) -> None:
-        """Send a datagram to one member, or to ``ALL_MEMBERS``."""
+        """Send a datagram to one member, or to `ALL_MEMBERS`."""
         self._add(Datagram(data, to=to))
         self._transmit_if_due(now)
 
     def on_datagrams(self, peer: NodeId, message: Datagrams, now: float) -> None:
-        """Deliver the datagrams from ``peer``, and relay those addressed to others."""
+        """Deliver the datagrams from `peer`, and relay those addressed to others."""
         if not self._is_allowed(peer, message, now):
             self._dropped.count += 1
             return

@@ -1,7 +1,7 @@
 """A running member, which feeds messages, proposals and reads to the algorithm.
 
 Each new input runs the *pump*, unless it is already running. That is the loop which etcd's
-documentation describes for its ``Ready``::
+documentation describes for its `Ready`::
 
     while there are inputs:                   # _run_steps
         out = raft.step(now, inputs)          # _step
@@ -10,13 +10,13 @@ documentation describes for its ``Ready``::
         apply out.install and out.apply
         answer out.answers and out.reads
 
-Where etcd calls ``Advance``, a finished write is an input of a later step (``Persisted``). With a
+Where etcd calls `Advance`, a finished write is an input of a later step (`Persisted`). With a
 synchronous storage, a single call therefore receives a message, persists it and replies.
 
 Most steps are *routine*: they only replicate commands and confirm reads. Headers, membership
 changes, repairs and status observers are handled only around the other steps.
 
-The driver has no event loop. ``Node`` supplies real time, and the simulator virtual time.
+The driver has no event loop. `Node` supplies real time, and the simulator virtual time.
 """
 
 import logging
@@ -117,7 +117,7 @@ keep the pump running forever and starve the event loop.
 """
 
 _RUNS_PER_COMMAND: Final = 3
-"""A command runs on each copy of the State (``_state_machine.program``)."""
+"""A command runs on each copy of the State (`_state_machine.program`)."""
 
 _MAX_SHARED_BATCHES: Final = 64
 _MAX_SHARED_BYTES: Final = 4096
@@ -129,25 +129,25 @@ runs immediately, so a flood cannot fill the inbox, and counts towards its token
 class Driver:
     """Runs the algorithm for one member.
 
-    Only the algorithm changes ``raft``: in ``Raft.step``, and in ``busy.keep_alive``.
+    Only the algorithm changes `raft`: in `Raft.step`, and in `busy.keep_alive`.
     Any method may run the pump, and so may invoke callbacks before it returns.
 
-    :param health: a new one, which ``queue`` also reads
-    :param restored: the contents of the journal, from which ``raft`` was created
-    :param storage: the member's storage, after ``load``
-    :param send: ``Transport.send``
+    :param health: a new one, which `queue` also reads
+    :param restored: the contents of the journal, from which `raft` was created
+    :param storage: the member's storage, after `load`
+    :param send: `Transport.send`
     :param clock: a monotonic clock, in seconds
     :param wall_clock: returns seconds since 1970
-    :param pumped: called after each run of the pump, when ``deadline``, ``error`` and anything in
-        ``raft`` may have changed
-    :param on_datagram, on_needed_peers: see ``Peers``
-    :param keep_corrupt: see ``Node``
+    :param pumped: called after each run of the pump, when `deadline`, `error` and anything in
+        `raft` may have changed
+    :param on_datagram, on_needed_peers: see `Peers`
+    :param keep_corrupt: see `Node`
     :param current_thread: identifies the calling thread
     :param on_other_thread: gets the name of a callback that the storage or the transport has called
         from another thread, and that the driver has therefore ignored
     """
 
-    # For speed, as in ``RaftState``.
+    # For speed, as in `RaftState`.
     __slots__ = (
         "_activity", "_applier", "_current_thread", "_inbox", "_log_clock", "_now",
         "_on_other_thread", "_pumped", "_pumping", "_thread", "_timers", "audit", "clock",
@@ -177,13 +177,13 @@ class Driver:
         advice: Advice = Advice(),  # noqa: B008 - it is frozen
     ) -> None:
         self.deadline = inf
-        """Call ``tick`` no later than this."""
+        """Call `tick` no later than this."""
         self.error: str | None = None
         """Why this member has stopped, or None while it is running."""
         self.error_type = ""
         """The class name of that error."""
         self.is_routine = False
-        """During ``pumped``: whether only indexes and counters changed since the last call."""
+        """During `pumped`: whether only indexes and counters changed since the last call."""
         self.clock = clock
         self._inbox: list[Input] = []
         self._pumping = False
@@ -256,9 +256,9 @@ class Driver:
     # --- clients -------------------------------------------------------------------------------
 
     def submit(self, command: bytes, timeout: float, done: Done) -> RequestId:
-        """Propose an encoded command. ``done`` is called once, possibly before this returns.
+        """Propose an encoded command. `done` is called once, possibly before this returns.
 
-        :raises Overloaded, TooLarge, Stopped, StateFailed: nothing was proposed, and ``done`` is
+        :raises Overloaded, TooLarge, Stopped, StateFailed: nothing was proposed, and `done` is
             not called
         """
         if self.error is not None or self.health.replay_error or self.health.blocked:
@@ -283,7 +283,7 @@ class Driver:
         done: AllDone,
         sender: str = "",
     ) -> range:
-        """Propose encoded commands in one entry. Otherwise like ``submit``."""
+        """Propose encoded commands in one entry. Otherwise like `submit`."""
         self._require_serving()
         if len(self._inbox) >= MAX_PENDING:
             raise Overloaded("inputs", MAX_PENDING)
@@ -297,7 +297,7 @@ class Driver:
     def propose_for(self, client: RemoteClient, batch: Proposed) -> None:
         """Propose a batch for a client that is not a member, unless it was already applied.
 
-        The client must be in ``clients``. It gets the outcomes, possibly before this returns.
+        The client must be in `clients`. It gets the outcomes, possibly before this returns.
 
         :raises Stopped: this member has stopped
         :raises MalformedMessage: the batch names a sender, or has no commands
@@ -331,17 +331,17 @@ class Driver:
         self._pump()
 
     def forget(self, *requests: RequestId) -> None:
-        """Do not call ``done`` of these proposals. They may still be applied."""
+        """Do not call `done` of these proposals. They may still be applied."""
         self.requests.proposals.forget(*requests)
 
     def read(self, timeout: float, done: ReadDone) -> PendingRead:
-        """Call ``done(None)`` once the state reflects everything acknowledged before this call.
+        """Call `done(None)` once the state reflects everything acknowledged before this call.
 
-        ``done`` is called once, possibly before this returns.
+        `done` is called once, possibly before this returns.
 
-        :raises Overloaded: too many reads are pending; ``done`` is not called
-        :raises StateFailed: the state cannot apply an entry, or is corrupt; ``done`` is not called
-        :raises Stopped: the member has stopped; ``done`` is not called
+        :raises Overloaded: too many reads are pending; `done` is not called
+        :raises StateFailed: the state cannot apply an entry, or is corrupt; `done` is not called
+        :raises Stopped: the member has stopped; `done` is not called
         """
         if self.error is not None:
             raise Stopped(f"cannot read: {self.error}")
@@ -356,11 +356,11 @@ class Driver:
         return read
 
     def forget_read(self, read: PendingRead) -> None:
-        """Do not call ``done`` of this read."""
+        """Do not call `done` of this read."""
         self.requests.reads.forget(read)
 
     def request_snapshot(self, *, accept_replay: bool = False) -> None:
-        """Compact the journal as soon as possible. See ``Admin.take_snapshot``."""
+        """Compact the journal as soon as possible. See `Admin.take_snapshot`."""
         if accept_replay:
             self.health.replay_error = None
         self.journal.compaction.is_requested = True
@@ -380,7 +380,7 @@ class Driver:
             raise StateFailed(self.machine.unstorable or str(error)) from error
 
     def export_json(self) -> bytes:
-        """See ``Admin.export_json``."""
+        """See `Admin.export_json`."""
         state = self.machine.programs.readable.state
         try:
             return export_json(state)
@@ -389,7 +389,10 @@ class Driver:
             raise StateFailed(f"a state of {name} cannot be converted to JSON: {error}") from error
 
     def require_running(self) -> None:
-        """:raises Stopped: the member has stopped (``Removed`` if it was removed)"""
+        """Check that this member can still accept requests.
+
+        :raises Stopped: the member has stopped (`Removed` if it was removed)
+        """
         if self.error is not None:
             kind = Removed if self.raft.removed else Stopped
             raise kind(f"cannot propose: {self.error}")
@@ -412,11 +415,11 @@ class Driver:
     def change_members(
         self, change: MembersChange, expected_index: Index, timeout: float, done: OperationDone
     ) -> str:
-        """Ask the leader to change the members. Return the name for ``Operations.forget``.
+        """Ask the leader to change the members. Return the name for `Operations.forget`.
 
-        ``done`` is called once, possibly before this returns.
+        `done` is called once, possibly before this returns.
 
-        :raises OperationRefused: the change is too large for a message; ``done`` is not called
+        :raises OperationRefused: the change is too large for a message; `done` is not called
         :raises Stopped: the member has stopped; likewise
         """
         self.require_running()
@@ -436,9 +439,9 @@ class Driver:
         return name
 
     def transfer_leadership(self, to: NodeId | None, timeout: float, done: OperationDone) -> str:
-        """Ask the leader to transfer leadership to ``to``, or to any voter if that is None.
+        """Ask the leader to transfer leadership to `to`, or to any voter if that is None.
 
-        ``done``, the result and the errors are as for ``change_members``.
+        `done`, the result and the errors are as for `change_members`.
         """
         self.require_running()
         leader = self.raft.leader
@@ -456,7 +459,7 @@ class Driver:
         """If this member is the leader, ask another voter to start an election.
 
         Returns whether a voter was asked. This is meant for a member that is about to stop, so it
-        also persists the commit index and a digest. In other cases, use ``transfer_leadership``.
+        also persists the commit index and a digest. In other cases, use `transfer_leadership`.
         """
         was_leader = self.raft.role is Role.LEADER
         self.put(StepDown())
@@ -467,7 +470,7 @@ class Driver:
     # --- peers ---------------------------------------------------------------------------------
 
     def deliver(self, peer: NodeId, payload: bytes) -> None:
-        """Handle a message from ``peer``.
+        """Handle a message from `peer`.
 
         It is dropped if it is unreadable, if its header is rejected, or if the inbox is full.
         """
@@ -540,7 +543,7 @@ class Driver:
         self._pump(tick=self.corruption.copy is not None)
 
     def send_datagram(self, data: bytes, to: NodeId) -> None:
-        """Send data to another member, or to ``ALL_MEMBERS`` (``_driver.datagrams``)."""
+        """Send data to another member, or to `ALL_MEMBERS` (`_driver.datagrams`)."""
         self.peers.datagrams.send(data, to, self.clock())
         self._pump()
 
@@ -585,17 +588,17 @@ class Driver:
             self._pump()
 
     def tick(self) -> None:
-        """Run the pump. Call this at ``deadline``; earlier calls are harmless."""
+        """Run the pump. Call this at `deadline`; earlier calls are harmless."""
         self._pump(tick=True)
 
     def _enqueue(self, item: Input) -> None:
         self._inbox.append(item)
 
     def halt(self, error: RaftError) -> None:
-        """Stop this member with ``error``. It remains readable.
+        """Stop this member with `error`. It remains readable.
 
         Pending reads fail with this error. Pending commands and operations may still take effect,
-        so they fail with ``OutcomeUnknown``.
+        so they fail with `OutcomeUnknown`.
         """
         if self.error is not None:
             return
@@ -641,7 +644,7 @@ class Driver:
             _log.exception("member %s stops", self.raft.node_id)
             self.halt(InvariantBroken(f"a bug in this program: {type(error).__name__}: {error}"))
         except BaseException as error:  # Such as Ctrl-C. An entry may be partly applied.
-            self._pumping = False  # So that ``halt`` tells the observers.
+            self._pumping = False  # So that `halt` tells the observers.
             self.halt(Stopped(f"{type(error).__name__} interrupted this member: start it again"))
             raise
         finally:
@@ -785,7 +788,7 @@ class Driver:
             self.quota.check()
 
     def _keep_alive(self) -> bool:
-        """Send a heartbeat if one is due. See ``Observers.on_progress``."""
+        """Send a heartbeat if one is due. See `Observers.on_progress`."""
         if self.error is not None:  # The state of a stopped member can still be checked or copied.
             return False
         self.machine.observers.applying[PROGRESS_COUNT] += 1

@@ -25,7 +25,7 @@ class DroppedMessages:
         self._connected: AbstractSet[NodeId] = frozenset()
 
     def drop(self, peer: NodeId, error: RaftError) -> bool:
-        """Count a message that this member cannot use. Return whether ``incompatible`` changed."""
+        """Count a message that this member cannot use. Return whether `incompatible` changed."""
         self.count += 1
         if isinstance(error, UnsupportedVersion):
             return self.add_incompatible(peer, str(error))
@@ -35,7 +35,7 @@ class DroppedMessages:
         return False
 
     def on_send_failed(self, peer: NodeId, error: Exception) -> None:
-        """Count a message for which ``Transport.send`` raised. Raft tolerates its loss."""
+        """Count a message for which `Transport.send` raised. Raft tolerates its loss."""
         self.count += 1
         if peer not in self._failed_sends:
             self._failed_sends.add(peer)
@@ -48,7 +48,7 @@ class DroppedMessages:
             )
 
     def add_incompatible(self, peer: NodeId, reason: str) -> bool:
-        """Record that ``peer`` runs an incompatible version. Return whether that is new."""
+        """Record that `peer` runs an incompatible version. Return whether that is new."""
         if self.incompatible.get(peer) == reason:
             return False
         self.incompatible[peer] = reason

@@ -5,23 +5,23 @@ A command is persisted when it is added, and removed once this member has applie
 - **Ordering.** Commands share batches, and only one batch is in flight. Otherwise the network could
   lose the command that adds an item, and a command that changes the item would arrive first.
 - **Deduplication.** A command is stored with its client and sequence number, and gets its
-  ``proposed_at`` stored before it is first proposed, so ``_state_machine.sessions`` recognizes a
+  `proposed_at` stored before it is first proposed, so `_state_machine.sessions` recognizes a
   duplicate even after a restart. Each incarnation is a new client, so that a crash that loses the
   last records cannot cause a number to be reused for another command.
 - **A restart or a snapshot** can hide a batch's result, so the result is looked up in this member's
   own sessions. A command completes as soon as the state includes it, even without a leader;
   otherwise a host would show it twice. If the session has expired, it is impossible to tell whether
-  it was applied, and the caller must decide (``OutcomeUnknown``).
-- **An update** converts a command (``_release.conversion``) or drops it, in which case it is
+  it was applied, and the caller must decide (`OutcomeUnknown`).
+- **An update** converts a command (`_release.conversion`) or drops it, in which case it is
   refused unless already applied. One that is too new for the cluster waits, as do those behind it.
 - **Without a majority**, nothing is proposed, because a member must first have applied an entry
-  from its leader's term. A command that waited for a year thus gets a fresh ``proposed_at`` and
+  from its leader's term. A command that waited for a year thus gets a fresh `proposed_at` and
   cannot expire.
 
 A refused command stays in the queue with its error until it is discarded, without blocking later
 commands. The caller supplies the time.
 
-The queue shares only its limits with ``Proposals``, which numbers a single client's commands, keeps
+The queue shares only its limits with `Proposals`, which numbers a single client's commands, keeps
 many batches in flight, and gives up after a timeout.
 """
 
@@ -62,7 +62,7 @@ from wraft.core.errors import (
 from wraft.core.interfaces import QueueStorage
 
 Done: TypeAlias = Callable[[Any], None]
-"""Called once with the result or a ``RaftError``. Its exceptions are logged."""
+"""Called once with the result or a `RaftError`. Its exceptions are logged."""
 
 _log = logging.getLogger("wraft.core")
 
@@ -74,12 +74,12 @@ class _Record(Struct, frozen=True, array_like=True):
     sequence: RequestId
     command: bytes
     version: int
-    """See ``SessionCommands``."""
+    """See `SessionCommands`."""
     proposed_at: int | None = None
     """None if it was never proposed."""
     refusal: Outcome | None = None
     sender: str = ""
-    """As in ``SessionCommands``; "" for the member that proposes it."""
+    """As in `SessionCommands`; "" for the member that proposes it."""
     is_owner: bool = False
 
 
@@ -99,7 +99,7 @@ class QueuedCommand:
     def __init__(self, key: int, record: _Record, command: Any, *, obsolete: bool = False) -> None:
         self.command = command
         self.is_obsolete = obsolete
-        """Whether an earlier program added it and this one has dropped it. If so, ``command`` is
+        """Whether an earlier program added it and this one has dropped it. If so, `command` is
         plain data."""
         self.error = None if record.refusal is None else _error(record.refusal)
         """Why it was refused, or None while it is pending. A refused command is never retried."""
@@ -107,7 +107,7 @@ class QueuedCommand:
         """Called when the command completes. Set it for commands from before a restart."""
         self.key = key
         self.record = record
-        """``key`` and ``record`` are private to ``DurableQueue``."""
+        """`key` and `record` are private to `DurableQueue`."""
 
     @property
     def was_proposed(self) -> bool:
@@ -125,7 +125,7 @@ class DurableQueue(Timed):
 
     :param storage: holds the commands of earlier incarnations
     :param client: unique among all clients that ever existed
-    :param first: the first sequence number; random, as in ``Proposals``
+    :param first: the first sequence number; random, as in `Proposals`
     :param sender: the id of the member
     """
 
@@ -194,7 +194,7 @@ class DurableQueue(Timed):
     def add(
         self, command: Any, done: Done | None, sender: str = "", *, is_owner: bool = False
     ) -> QueuedCommand:
-        """Store a command, for ``take`` to propose.
+        """Store a command, for `take` to propose.
 
         :param sender: the sender, if it is not this member
         :raises Overloaded, TooLarge, StorageFailed, TypeError: the command was not added
@@ -291,11 +291,13 @@ class DurableQueue(Timed):
         if not is_waiting or not converter.are_unchanged_since(active, [command]):
             return converter.version
         # After a rollback, it must not overtake a command that the earlier program cannot read.
-        pending = (command.record.version for command in self.commands.values() if command.error is None)
+        pending = (
+            command.record.version for command in self.commands.values() if command.error is None
+        )
         return max([active, *pending])
 
     def _store_proposed_at(self, batch: Sequence[QueuedCommand]) -> bool:
-        """Persist ``proposed_at`` before a batch's first attempt. Return whether it succeeded."""
+        """Persist `proposed_at` before a batch's first attempt. Return whether it succeeded."""
         proposed_at = self._machine.sessions.command_count
         for item in batch:
             item.record = replace(item.record, proposed_at=proposed_at)
@@ -308,7 +310,7 @@ class DurableQueue(Timed):
     # --- results -------------------------------------------------------------------------------
 
     def on_applied(self, first: RequestId, outcomes: Sequence[Outcome], attempt: bytes) -> None:
-        """Handle commands from one of ``clients`` that this member has applied.
+        """Handle commands from one of `clients` that this member has applied.
 
         :param attempt: the data of their entry
         """
@@ -350,7 +352,7 @@ class DurableQueue(Timed):
     def on_superseded(self) -> None:
         """The queue was copied with the journal, so the other copy may have proposed any of it.
 
-        A new member can still take the commands over. With the earliest ``proposed_at``, each is
+        A new member can still take the commands over. With the earliest `proposed_at`, each is
         either recognized as a duplicate, or ends as unknown if its session may have expired.
         """
         for item in self.commands.values():
@@ -415,7 +417,7 @@ def _is_current(raft: Raft) -> bool:
 
 
 def _is_next(record: _Record, first: _Record, count: int) -> bool:
-    """Whether ``record`` continues the batch of ``count`` commands that starts with ``first``."""
+    """Whether `record` continues the batch of `count` commands that starts with `first`."""
     return record == replace(first, sequence=first.sequence + count, command=record.command)
 
 

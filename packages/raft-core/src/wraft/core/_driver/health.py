@@ -21,7 +21,7 @@ class StateHealth(Struct):
 
     blocked: Blocked | None = None
     replay_error: str | None = None
-    """How the replay differed from the recorded digest (``corruption``). Such a member continues to
+    """How the replay differed from the recorded digest (`corruption`). Such a member continues to
     apply entries, but gives nobody its results."""
 
     @property

@@ -4,8 +4,8 @@ The time comes from the leader's wall clock, unless the log is ahead of it becau
 wrong or was set back. In that case, time advances from the log's latest timestamp by the monotonic
 clock, so it never goes backwards or stands still.
 
-A ``Context.call_at`` timer fires when an entry reaches its time. If nobody proposes such an entry,
-the leader appends one without commands. A ``Context.call_later`` timer fires only when such an
+A `Context.call_at` timer fires when an entry reaches its time. If nobody proposes such an entry,
+the leader appends one without commands. A `Context.call_later` timer fires only when such an
 entry names it, after the leader has measured its whole duration within one term.
 
 The caller supplies both clocks; this module does no I/O.
@@ -36,7 +36,7 @@ _REQUEST: Final = 0
 
 
 class LogClock(Timed):
-    """One member's estimate of the log's time. Each ``now`` comes from the monotonic clock.
+    """One member's estimate of the log's time. Each `now` comes from the monotonic clock.
 
     :param wall_clock: returns seconds since 1970
     """
@@ -55,18 +55,18 @@ class LogClock(Timed):
         self._health = health
         self._wall_clock = wall_clock
         self._latest = 0.0
-        """The latest applied timestamp, in seconds. ``_latest_at`` is when this member saw it."""
+        """The latest applied timestamp, in seconds. `_latest_at` is when this member saw it."""
         self._latest_at = raft.now
         self._proposed_at = -inf
         self._countdowns = Countdowns()
         self._term = 0
-        """The term to which ``_countdowns`` belongs."""
+        """The term to which `_countdowns` belongs."""
         self._measured = 0.0
-        """The clock of ``_countdowns``, which omits pauses, as of ``_measured_at``."""
+        """The clock of `_countdowns`, which omits pauses, as of `_measured_at`."""
         self._measured_at = -inf
 
     def stamp(self, now: float) -> Time:
-        """Return the ``Entry.time`` for commands that are appended now."""
+        """Return the `Entry.time` for commands that are appended now."""
         return min(int(self._seconds(now) * 1e6), MAX_TIME)
 
     def on_applied(self, now: float) -> None:

@@ -31,11 +31,11 @@ OperationDone: TypeAlias = Callable[[Index | NodeId | RaftError], None]
 """Called once: with the index of the new configuration, with the new leader, or with an error."""
 
 _MADE: Final = 0
-"""In ``_Pending.unanswered``: the change is in a log, whichever attempt put it there."""
+"""In `_Pending.unanswered`: the change is in a log, whichever attempt put it there."""
 
 
 class _Pending(Struct):
-    """An operation without an answer. A transfer has no ``change``."""
+    """An operation without an answer. A transfer has no `change`."""
 
     expires: float
     done: OperationDone
@@ -94,7 +94,7 @@ class Operations(Timed):
         timeout: float,
         done: OperationDone,
     ) -> tuple[str, OperationRequested]:
-        """Start a transfer from the current ``leader`` to another member, as ``change`` does."""
+        """Start a transfer from the current `leader` to another member, as `change` does."""
         return self._add(_Pending(now + timeout, done, to=to, leader_before=leader), now)
 
     def on_replies(self, replies: Sequence[OperationReply], now: float) -> list[OperationRequested]:
@@ -151,7 +151,7 @@ class Operations(Timed):
         return retries
 
     def forget(self, name: str) -> None:
-        """Do not call ``done`` of this operation. It may still have an effect."""
+        """Do not call `done` of this operation. It may still have an effect."""
         self._pending.pop(name, None)
 
     def fail_all(self, error: Callable[[], RaftError]) -> None:
@@ -177,7 +177,11 @@ class Operations(Timed):
             return OperationRequested(TransferRequest(name=name, attempt=item.attempt, to=item.to))
         return OperationRequested(
             ForwardedChange(
-                name=name, attempt=item.attempt, change=item.change, expected_change=item.expected_change, expected_index=item.expected_index
+                name=name,
+                attempt=item.attempt,
+                change=item.change,
+                expected_change=item.expected_change,
+                expected_index=item.expected_index,
             )
         )
 

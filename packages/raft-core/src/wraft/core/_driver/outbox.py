@@ -13,7 +13,7 @@ from wraft.core._wire.messages import AppendEntries, DriverMessage, InstallSnaps
 class Outbox:
     """The messages of one member on their way to the transport.
 
-    :param send: ``Transport.send``
+    :param send: `Transport.send`
     :param on_unreachable: called when the transport rejects entries or a snapshot chunk
     :param max_waiting: how many messages may wait for the storage
     """
@@ -29,7 +29,7 @@ class Outbox:
         self.waiting_for_disk: deque[Send] = deque()
         """Messages that depend on a write that is not durable yet, in write order."""
         self.header = EMPTY_HEADER
-        """The header of all messages (``_driver.peer_headers``)."""
+        """The header of all messages (`_driver.peer_headers`)."""
         self._send = send
         self._on_unreachable = on_unreachable
         self._dropped = dropped
@@ -50,7 +50,7 @@ class Outbox:
                 self._dropped.count += 1
 
     def send_waiting(self) -> None:
-        """Send the messages that were waiting for ``durable_write``."""
+        """Send the messages that were waiting for `durable_write`."""
         while self.waiting_for_disk and self.waiting_for_disk[0].after <= self.durable_write:
             self.transmit(self.waiting_for_disk.popleft())
 

@@ -57,16 +57,16 @@ class PeerHeaders:
         self._put = put
         self._send = send
         self._received: dict[NodeId, Header] = {}
-        """Each peer's latest header. The one in ``raft`` may be stale until the next step."""
+        """Each peer's latest header. The one in `raft` may be stale until the next step."""
         self.accepted: dict[NodeId, bytes] = {}
-        """Each peer's encoded header that ``check`` has accepted, so that it is checked once."""
+        """Each peer's encoded header that `check` has accepted, so that it is checked once."""
         self._greeting = self._make_greeting()
         self._next_greeting = -inf
 
     def update(self) -> bool:
         """Rebuild the header after the configuration, the leader or the term has changed.
 
-        Returns True if the header changed, in which case the caller must call ``greet_all``.
+        Returns True if the header changed, in which case the caller must call `greet_all`.
 
         :raises WrongApp: a keeper has sent another app's configuration, which is not stored yet
         """
@@ -101,7 +101,7 @@ class PeerHeaders:
         header = decode_header(payload)
         own = own_header(raft)
         self.accepted.pop(peer, None)  # If the peer reverts to that header, check it again.
-        # After a reconnection, inputs that are still queued may change what ``raft`` has.
+        # After a reconnection, inputs that are still queued may change what `raft` has.
         known = self._received.get(peer, None if peer in raft.headers else NO_HEADER)
         self._received[peer] = header
         if header != known:

@@ -21,7 +21,7 @@ SMALL_CLUSTER: Final = 8
 
 
 class NeededPeers(NamedTuple):
-    """The arguments of ``SelectiveTransport.choose_peers``."""
+    """The arguments of `SelectiveTransport.choose_peers`."""
 
     needed: frozenset[NodeId] | None
     accept_others: bool
@@ -37,7 +37,7 @@ def needed_peers(raft: RaftState) -> NeededPeers:
     - A small cluster is fully connected, so that promoting a learner needs no new connection.
 
     A member that reaches none of the peers it needs connects to all, as
-    ``interfaces.SelectiveTransport`` requires.
+    `interfaces.SelectiveTransport` requires.
     """
     configuration = raft.configuration
     if not configuration.members:
@@ -54,7 +54,7 @@ class Peers:
     """Everything that a driver keeps about the other members.
 
     :param put: queues an input for the next step
-    :param on_needed: called now, and whenever the result of ``needed_peers`` changes
+    :param on_needed: called now, and whenever the result of `needed_peers` changes
     """
 
     __slots__ = (

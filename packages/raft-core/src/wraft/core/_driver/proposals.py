@@ -1,7 +1,7 @@
 """Tracks proposals from request to result: sequence numbers, retries and timeouts.
 
-Proposals that wait for the same step share a log entry (``ProposalBatch``). An unanswered batch is
-retried with the same sequence numbers, and ``_state_machine.sessions`` ensures that each command is
+Proposals that wait for the same step share a log entry (`ProposalBatch`). An unanswered batch is
+retried with the same sequence numbers, and `_state_machine.sessions` ensures that each command is
 applied only once. The caller supplies the time; this module does no I/O.
 """
 
@@ -48,7 +48,7 @@ AllDone: TypeAlias = Callable[[list[Outcome] | RaftError], None]
 """Called once with the outcomes of several commands in their order, or with one error for all."""
 
 MAX_SMALL_BATCHES: Final = 4
-"""How many small batches can be in flight; see ``Proposals.is_ready``."""
+"""How many small batches can be in flight; see `Proposals.is_ready`."""
 _MAX_THROTTLED_BATCHES: Final = 32
 """The rest of a burst waits, because the window may grow again and allow larger batches."""
 
@@ -63,7 +63,7 @@ _NO_LEADER: Final = "no leader was found in time: the command is not applied"
 
 
 class ProposalBatch(Struct, eq=False):
-    """The proposals ``requests``, encoded as ``data``. They are proposed and retried together."""
+    """The proposals `requests`, encoded as `data`. They are proposed and retried together."""
 
     requests: range
     data: bytes
@@ -74,7 +74,7 @@ class ProposalBatch(Struct, eq=False):
     """Whether this batch may be among entries that a snapshot replaced before we applied them."""
 
     def retry(self, retry_at: float) -> Proposed:
-        """Propose it again; the next retry is at ``retry_at``."""
+        """Propose it again; the next retry is at `retry_at`."""
         self.attempts += 1
         self.retry_at = retry_at
         return self.proposed
@@ -85,27 +85,30 @@ class ProposalBatch(Struct, eq=False):
         return Proposed(self.requests.start, self.data)
 
     def pending(self, requests: Container[int]) -> list[int]:
-        """Return its proposals that are among ``requests``."""
+        """Return its proposals that are among `requests`."""
         return [request for request in self.requests if request in requests]
 
 
 def require_proposable(command: bytes, sender: str) -> None:
-    """:raises TooLarge: the command does not fit into an entry of the log, even alone"""
+    """Check the size of an encoded command.
+
+    :raises TooLarge: the command does not fit into an entry of the log, even alone
+    """
     size = len(command) + SESSION_OVERHEAD + len(sender.encode())
     if size > MAX_PROPOSAL_BYTES:
         raise TooLarge(f"the command has {size} bytes, but the limit is {MAX_PROPOSAL_BYTES}")
 
 
 def max_batch_bytes(config: Config, sender: str) -> int:
-    """Return the space in a batch. Each command takes its size and ``COMMAND_OVERHEAD``."""
+    """Return the space in a batch. Each command takes its size and `COMMAND_OVERHEAD`."""
     overhead = SESSION_OVERHEAD + len(sender.encode())
     return min(config.max_append_bytes // 2, MAX_PROPOSAL_BYTES - overhead)
 
 
 def take_fitting(waiting: Sequence[bytes], pending: int, max_bytes: int) -> tuple[bytes, ...]:
-    """Return the commands of the next batch: the first of ``waiting``, and at least one.
+    """Return the commands of the next batch: the first of `waiting`, and at least one.
 
-    A large batch contains only half of the ``pending`` proposals. One entry for all of them would
+    A large batch contains only half of the `pending` proposals. One entry for all of them would
     also be answered in one go, so leader and followers would take turns waiting for each other,
     whereas two halves are processed concurrently.
     """
@@ -146,7 +149,7 @@ class Proposals(Timed):
     :param client: unique among all clients that ever existed
     :param first: the number of the first request. It must be random: an answer for an earlier
         incarnation may still arrive, and must not match a new request
-    :param sender: see ``SessionCommands``
+    :param sender: see `SessionCommands`
     :param converter: that of this program. Without it, commands are applied as they are
     """
 
@@ -163,7 +166,7 @@ class Proposals(Timed):
         self._version = min(1, self._converter.version)
         """The version of new batches. It is never ahead of the cluster, or of this program."""
         self.is_ahead = self._version < self._converter.version
-        """Whether the cluster may still use an earlier release. See ``on_release``."""
+        """Whether the cluster may still use an earlier release. See `on_release`."""
         self._held: dict[RequestId, _Held] = {}
         """Their keys are negative, unlike sequence numbers."""
         self._last_held = 0
@@ -174,7 +177,7 @@ class Proposals(Timed):
         self.waiting: list[bytes] = []
         """The newest commands, which are not in a batch yet."""
         self.window = 0
-        """The member's ``Throttle.window``. It cannot split batches, so they must be small."""
+        """The member's `Throttle.window`. It cannot split batches, so they must be small."""
         self._retry_interval = config.retry_interval
         self._limit = MAX_PENDING
         self._max_bytes = MAX_UNCOMMITTED_BYTES
@@ -229,7 +232,7 @@ class Proposals(Timed):
         *,
         sender: str = "",
     ) -> range:
-        """Add proposals as one batch, so that they keep their order. Otherwise like ``add``.
+        """Add proposals as one batch, so that they keep their order. Otherwise like `add`.
 
         Separate batches could be reordered if the first were lost and retried.
 
@@ -293,7 +296,7 @@ class Proposals(Timed):
     def take(self, now: float, proposed_at: int) -> Proposed:
         """Return the next batch, to be proposed in the next step.
 
-        :param proposed_at: the state's number of applied commands, see ``SessionCommands``
+        :param proposed_at: the state's number of applied commands, see `SessionCommands`
         """
         waiting = self.waiting
         first = self._next - len(waiting)
@@ -461,9 +464,9 @@ class Proposals(Timed):
     # --- the end -------------------------------------------------------------------------------
 
     def forget(self, *requests: RequestId) -> None:
-        """Do not call ``done`` of these proposals. They may still be applied.
+        """Do not call `done` of these proposals. They may still be applied.
 
-        Pass all requests of ``add_many`` together. This has no effect on proposals that were held
+        Pass all requests of `add_many` together. This has no effect on proposals that were held
         back for a release and have been added since.
         """
         for request in requests:
@@ -529,7 +532,7 @@ class Proposals(Timed):
             self._drop_closed_batches()
 
     def _drop_waiting(self, expired: Container[RequestId]) -> range:
-        """Remove abandoned commands from the front of ``waiting``, and return their requests.
+        """Remove abandoned commands from the front of `waiting`, and return their requests.
 
         Abandoned commands further back must stay, because a batch's numbers cannot have gaps.
         """
@@ -566,7 +569,7 @@ class Proposals(Timed):
         )
 
     def _close(self, request: RequestId) -> _Pending | None:
-        """Remove a proposal. Call ``_drop_closed_batches`` after the last one."""
+        """Remove a proposal. Call `_drop_closed_batches` after the last one."""
         item = self.pending.pop(request, None)
         if item is not None:
             self._bytes -= item.size

@@ -1,6 +1,6 @@
 """Tracks how much of its quota the state uses, and warns before it is full.
 
-Each member raises its own alarm, whereas all refuse the same commands; see ``Quota``.
+Each member raises its own alarm, whereas all refuse the same commands; see `Quota`.
 """
 
 import logging
@@ -24,12 +24,12 @@ class QuotaUsage(Struct, frozen=True):
     """The size of the state, and the quota of its cluster."""
 
     state_bytes: int = 0
-    """The current size of a ``SizedState``, or the latest snapshot's size for any other State."""
+    """The current size of a `SizedState`, or the latest snapshot's size for any other State."""
     quota_bytes: int = 0
     alarm: bool = False
     """Whether the state uses at least 80% of the quota."""
     refuses_growth: bool = False
-    """Whether commands that would make the state larger fail with ``QuotaExceeded``."""
+    """Whether commands that would make the state larger fail with `QuotaExceeded`."""
 
     def __str__(self) -> str:
         share = self.state_bytes * 100 // max(self.quota_bytes, 1)
@@ -48,7 +48,7 @@ class QuotaAlarm:
         self._raft = raft
         self._quota = quota
         self._logged = 0.0
-        """The threshold that was last logged: 0, ``ALARM`` or 1."""
+        """The threshold that was last logged: 0, `ALARM` or 1."""
 
     def usage(self) -> QuotaUsage:
         size = self._size()

@@ -33,7 +33,7 @@ class PendingRead(Struct, eq=False):
 class _Request(Struct):
     """A request to the leader, and the reads that it serves.
 
-    ``retry_at`` is ``inf`` once the reads have joined a later request. A late reply still counts.
+    `retry_at` is `inf` once the reads have joined a later request. A late reply still counts.
     """
 
     reads: list[PendingRead]
@@ -51,7 +51,7 @@ class PendingReads(Timed):
 
     def __init__(self, *, first: RequestId, retry_interval: float, limit: int) -> None:
         self.is_ready = False
-        """Whether to call ``take`` for the next step."""
+        """Whether to call `take` for the next step."""
         self.leader: NodeId | None = None
         """The last known leader, for error messages."""
         self._retry_interval = retry_interval
@@ -134,7 +134,7 @@ class PendingReads(Timed):
         )
 
     def forget(self, read: PendingRead) -> None:
-        """Do not call ``done`` of this read."""
+        """Do not call `done` of this read."""
         self._pending.pop(read, None)
 
     def fail_all(self, error: Callable[[], RaftError]) -> None:

@@ -1,8 +1,8 @@
 """Routes the batches and outcomes of clients that are not members.
 
-Such a client has its own ``Proposals`` in its own process. It numbers its commands and retries
+Such a client has its own `Proposals` in its own process. It numbers its commands and retries
 unanswered batches, at this member or another, so this member keeps no queue for it. As always,
-``_state_machine.sessions`` applies each command only once.
+`_state_machine.sessions` applies each command only once.
 """
 
 from collections.abc import Iterable, Sequence
@@ -19,7 +19,7 @@ from wraft.core._wire.messages import APPLIED, FAILED, Answer
 class RemoteClient(Protocol):
     """Receives a client's messages, and must either deliver them or close its connection.
 
-    The methods mirror those of ``Proposals``, and must not raise.
+    The methods mirror those of `Proposals`, and must not raise.
     """
 
     def on_answers(self, answers: Sequence[Answer]) -> None:
@@ -28,7 +28,7 @@ class RemoteClient(Protocol):
     def on_applied(
         self, first: RequestId, outcomes: Sequence[Outcome], attempt: bytes, proposed_at: int
     ) -> None:
-        """This member has applied a batch. ``outcomes`` is empty if the leader has sent them."""
+        """This member has applied a batch. `outcomes` is empty if the leader has sent them."""
 
     def on_snapshot_installed(self) -> None:
         """A snapshot replaced entries that this member did not apply."""

@@ -85,7 +85,7 @@ class Requests:
         return inputs
 
     def fail_all(self, error: RaftError) -> None:
-        """Fail reads with this error. Whatever may still take effect gets ``OutcomeUnknown``."""
+        """Fail reads with this error. Whatever may still take effect gets `OutcomeUnknown`."""
         self._has_stopped = True
         # Two exceptions: another app's cluster has ignored them, and tests must see nondeterminism.
         is_certain = isinstance(error, WrongApp | NondeterminismError)

@@ -1,4 +1,4 @@
-"""Transfers a copy of the state to a peer, for ``Admin.fetch_state`` or ``_driver.corruption``.
+"""Transfers a copy of the state to a peer, for `Admin.fetch_state` or `_driver.corruption`.
 
 These messages bypass the algorithm, so no leader is needed. A copy reflects only applied entries,
 which are committed.
@@ -33,7 +33,7 @@ _MAX_CHUNK_BYTES: Final = MAX_PROPOSAL_BYTES - MAX_METADATA_BYTES
 
 
 class Backup(Struct, frozen=True, array_like=True):
-    """What ``Admin.backup`` encodes: the state machine, and the configuration at that point."""
+    """What `Admin.backup` encodes: the state machine, and the configuration at that point."""
 
     configuration: Configuration
     data: bytes
@@ -82,7 +82,7 @@ class StateTransfers(Timed):
         self._transmit = transmit
         self._clock = clock
         self._sending: dict[NodeId, StateChunk] = {}
-        """The ``data`` of each is the whole copy."""
+        """The `data` of each is the whole copy."""
         self._fetches: dict[int, _Fetch] = {}
 
     def fetch(
@@ -94,7 +94,7 @@ class StateTransfers(Timed):
         timeout: float,
         done: Callable[[StateChunk | None], None],
     ) -> None:
-        """Request a copy. ``done`` gets all of it as one chunk, or None if a chunk times out.
+        """Request a copy. `done` gets all of it as one chunk, or None if a chunk times out.
 
         :param number: random; it identifies this copy
         :param timeout: in seconds, for each chunk
@@ -105,7 +105,7 @@ class StateTransfers(Timed):
         self._ask(fetch, is_new=True)
 
     def forget(self, number: int) -> None:
-        """Do not call ``done`` of this copy."""
+        """Do not call `done` of this copy."""
         self._fetches.pop(number, None)
 
     def give_up(self) -> None:
@@ -180,5 +180,12 @@ class StateTransfers(Timed):
                     _log.exception("member %s cannot copy its state for a peer", self._raft.node_id)
             else:
                 then = configuration_at(self._raft, index)
-                return StateChunk(request=request.request, index=index, size=len(data), offset=0, data=data, metadata=then.metadata)
+                return StateChunk(
+                    request=request.request,
+                    index=index,
+                    size=len(data),
+                    offset=0,
+                    data=data,
+                    metadata=then.metadata,
+                )
         return StateChunk(request=request.request, index=0, size=0, offset=0, data=b"")

@@ -149,5 +149,5 @@ class Throttle(Timed):
 
 
 def _fitting(available: float, commands: int, seconds: float) -> int:
-    """Return how many commands fit into the ``available`` seconds at this rate, at least one."""
+    """Return how many commands fit into the `available` seconds at this rate, at least one."""
     return max(1, int(available * commands / seconds))

@@ -8,10 +8,10 @@ from wraft.core._consensus.effects import Input
 
 
 class Timed:
-    """A part that has work to do at ``deadline``. It also works without a queue."""
+    """A part that has work to do at `deadline`. It also works without a queue."""
 
     deadline = inf
-    """Use ``wake_at`` to move it earlier. A later value may be assigned directly."""
+    """Use `wake_at` to move it earlier. A later value may be assigned directly."""
     timer_queue: "TimerQueue | None" = None
 
     def wake_at(self, deadline: float) -> None:
@@ -35,13 +35,13 @@ class TimerQueue:
 
     def __init__(self, parts: Timers) -> None:
         self.deadline = min(part.deadline for part in parts)
-        """Call ``run`` no later than this."""
+        """Call `run` no later than this."""
         self._parts = parts
         for part in parts:
             part.timer_queue = self
 
     def run(self, now: float, put: Callable[[Input], None]) -> None:
-        """Call the parts that are due, and pass their inputs to ``put``."""
+        """Call the parts that are due, and pass their inputs to `put`."""
         for part, callback in self._parts.items():
             if now >= part.deadline:
                 for item in callback(now) or ():

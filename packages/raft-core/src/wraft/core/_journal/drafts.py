@@ -1,6 +1,6 @@
-"""Drafts: clusters whose State can be edited without releases (``docs/how_to/drafts.md``).
+"""Drafts: clusters whose State can be edited without releases (`docs/how_to/drafts.md`).
 
-A draft has ``DRAFT`` as the release in its configuration, so every member and backup knows that it
+A draft has `DRAFT` as the release in its configuration, so every member and backup knows that it
 is one. Real data becomes a draft only if its sole member is started as one. A draft never becomes
 real, because nobody knows which code applied its log. Instead, a new cluster starts from its data.
 """
@@ -45,7 +45,9 @@ async def open_draft(
     if is_real and not _is_sole_member(restored, stored, config):
         raise wrong_mode("the stored data", is_draft=False)
     snapshot = restored.snapshot
-    later = [entry for entry in restored.entries if snapshot is None or entry.index > snapshot.index]
+    later = [
+        entry for entry in restored.entries if snapshot is None or entry.index > snapshot.index
+    ]
     if is_real:
         _require_same_code(snapshot, later, type(machine.state))
     _load(machine, None if snapshot is None else snapshot.data, later)
@@ -55,7 +57,7 @@ async def open_draft(
 
 
 def _is_sole_member(restored: Restored, stored: Configuration, config: Config) -> bool:
-    """A lossy storage may have lost the entry that added the others (``amnesia.on_start``)."""
+    """A lossy storage may have lost the entry that added the others (`amnesia.on_start`)."""
     last_index = restored.base_index + len(restored.entries)
     is_latest = restored.incarnation.configuration_index <= last_index
     expects_others = stored.awaits_voters and (stored.target_size or config.target_size) > 2
@@ -106,7 +108,14 @@ async def _convert(storage: Storage, restored: Restored, stored: Configuration) 
     configuration = replace(stored, release=DRAFT, by="", via=node_id)
     entry = Entry(index, term, CONFIGURATION, encode_configuration(configuration))
     incarnation = replace(restored.incarnation, configuration_index=index)
-    step = Step(sequence=restored.sequence + 1, term=term, voted_for=node_id, truncate_from=0, entries=(entry,), incarnation=incarnation)
+    step = Step(
+        sequence=restored.sequence + 1,
+        term=term,
+        voted_for=node_id,
+        truncate_from=0,
+        entries=(entry,),
+        incarnation=incarnation,
+    )
     record = encode_record(step)
     await append_and_wait(storage, record)
     restored.term, restored.voted_for, restored.incarnation = term, node_id, incarnation
@@ -118,10 +127,10 @@ async def _convert(storage: Storage, restored: Restored, stored: Configuration) 
 def promote_snapshot(
     configuration: Configuration, data: bytes, state: State
 ) -> tuple[Configuration, bytes]:
-    """Return the configuration and the snapshot of a draft, as the real ``state`` would have them.
+    """Return the configuration and the snapshot of a draft, as the real `state` would have them.
 
     :raises OperationRefused: this is not a draft
-    :raises InvalidState, WrongApp, UnsupportedVersion: ``state`` cannot take over the data
+    :raises InvalidState, WrongApp, UnsupportedVersion: `state` cannot take over the data
     """
     if not configuration.is_draft:
         raise OperationRefused("this backup is not a draft's, so restore it without promoting it")

@@ -2,7 +2,7 @@
 
 Each step of the algorithm writes one record with the term, the vote and the entries. They become
 durable atomically, so a crash cannot separate a term from its vote, or a truncation from the
-entries that follow it. ``docs/reference/journal.md`` describes the format.
+entries that follow it. `docs/reference/journal.md` describes the format.
 """
 
 from typing import Final
@@ -12,7 +12,8 @@ from msgspec.structs import replace
 from wraft.core._consensus.configuration import Configuration, encode_configuration
 from wraft.core._consensus.effects import Checkpoint, Write
 from wraft.core._consensus.log import Log, Restored, decode_snapshot, encode_snapshot
-from wraft.core._types import (ANY_APP, 
+from wraft.core._types import (
+    ANY_APP,
     CONFIGURATION,
     MAX_COUNT,
     Entry,
@@ -24,7 +25,7 @@ from wraft.core._types import (ANY_APP,
 from wraft.core._wire.records import (
     CheckpointRecord,
     DigestRecord,
-    Identity,
+    IdentityRecord,
     Incarnation,
     Record,
     Step,
@@ -40,9 +41,9 @@ BOOTSTRAP_TERM: Final = 1
 def first_record(node_id: NodeId, *, bootstraps: bool = False) -> bytes:
     """Encode the first record of a journal, which identifies the member.
 
-    :param bootstraps: whether ``bootstrap_record`` follows
+    :param bootstraps: whether `bootstrap_record` follows
     """
-    return encode_record(Identity(sequence=1, node_id=node_id, bootstraps=bootstraps))
+    return encode_record(IdentityRecord(sequence=1, node_id=node_id, bootstraps=bootstraps))
 
 
 def bootstrap_record(
@@ -51,16 +52,25 @@ def bootstrap_record(
     app: str = ANY_APP,
     release: Release | None = None,
 ) -> bytes:
-    """Encode the second record of a member that bootstraps ``cluster`` as its only voter."""
+    """Encode the second record of a member that bootstraps `cluster` as its only voter."""
     configuration = Configuration((node_id,), cluster=cluster, app=app, release=release)
     data = encode_configuration(configuration)
     entry = Entry(1, BOOTSTRAP_TERM, CONFIGURATION, data)
     incarnation = Incarnation(configuration_index=1)
-    return encode_record(Step(sequence=2, term=BOOTSTRAP_TERM, voted_for=None, truncate_from=0, entries=(entry,), incarnation=incarnation))
+    return encode_record(
+        Step(
+            sequence=2,
+            term=BOOTSTRAP_TERM,
+            voted_for=None,
+            truncate_from=0,
+            entries=(entry,),
+            incarnation=incarnation,
+        )
+    )
 
 
 def write_record(sequence: int, write: Write) -> bytes:
-    """Encode a write. ``sequence`` is one more than that of the previous record."""
+    """Encode a write. `sequence` is one more than that of the previous record."""
     return encode_record(
         Step(
             sequence=sequence,
@@ -78,11 +88,20 @@ def synced_record(
     sequence: int, term: Term, voted_for: NodeId | None, incarnation: Incarnation
 ) -> bytes:
     """Encode a record that changes nothing but the term, the vote and the incarnation."""
-    return encode_record(Step(sequence=sequence, term=term, voted_for=voted_for, truncate_from=0, entries=(), incarnation=incarnation))
+    return encode_record(
+        Step(
+            sequence=sequence,
+            term=term,
+            voted_for=voted_for,
+            truncate_from=0,
+            entries=(),
+            incarnation=incarnation,
+        )
+    )
 
 
 def checkpoint_record(sequence: int, node_id: NodeId, checkpoint: Checkpoint) -> bytes:
-    """Encode a checkpoint. ``sequence`` is one more than that of the last record it replaces."""
+    """Encode a checkpoint. `sequence` is one more than that of the last record it replaces."""
     return encode_record(
         CheckpointRecord(
             sequence=sequence,
@@ -100,11 +119,11 @@ def checkpoint_record(sequence: int, node_id: NodeId, checkpoint: Checkpoint) ->
 
 
 def restore(journal: Journal, node_id: NodeId) -> Restored:
-    """Return the persistent state of member ``node_id``. An empty journal means a new member.
+    """Return the persistent state of member `node_id`. An empty journal means a new member.
 
     If writes can be torn, an incomplete last record is ignored, because nothing relies on it. Any
     other unreadable record is an error, since it may contain a vote. If a lossy storage may have
-    lost records, the member must recover (``extensions.amnesia``).
+    lost records, the member must recover (`extensions.amnesia`).
 
     :raises JournalDamaged: a record is damaged or missing; the error says which
     :raises UnsupportedVersion: a later version wrote the journal
@@ -130,7 +149,7 @@ def restore(journal: Journal, node_id: NodeId) -> Restored:
             )
         restored.sequence = record.sequence
         restored.record_bytes += len(data)
-        if isinstance(record, Identity):
+        if isinstance(record, IdentityRecord):
             _apply_identity(restored, record)
         elif isinstance(record, Step):
             _apply_step(restored, log, record)
@@ -186,7 +205,7 @@ def _check_owner(restored: Restored, node_id: NodeId) -> None:
         )
 
 
-def _apply_identity(restored: Restored, record: Identity) -> None:
+def _apply_identity(restored: Restored, record: IdentityRecord) -> None:
     _check_owner(restored, record.node_id)
     if record.sequence != 1:
         raise JournalDamaged(f"record {record.sequence} names the member, but is not the first")
@@ -241,7 +260,7 @@ def _apply_loss(restored: Restored, journal: Journal) -> None:
 def _apply_synced(restored: Restored, data: bytes) -> None:
     """Restore term, vote and incarnation from the newest synced record."""
     record = _decode("the newest synced record", data)
-    if isinstance(record, Identity | DigestRecord):
+    if isinstance(record, IdentityRecord | DigestRecord):
         return
     if record.term > restored.term:
         restored.term, restored.voted_for = record.term, record.voted_for

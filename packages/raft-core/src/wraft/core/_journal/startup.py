@@ -1,10 +1,10 @@
 """Opens a member's journal, writes its first records if it is new, and counts the starts.
 
 If a journal is copied, both copies can run as the same member. Transports with fencing
-(``interfaces.FencingTransport``) detect this by the start number: the incarnation with the lower
+(`interfaces.FencingTransport`) detect this by the start number: the incarnation with the lower
 number is the older one, and stops permanently. The newer one also stops if it may lack something
 that the older one acknowledged after the copy was made. It can tell from the nonces, which are
-random identifiers of the latest starts that the journal stores (``extensions.clones``).
+random identifiers of the latest starts that the journal stores (`extensions.clones`).
 """
 
 import asyncio
@@ -36,7 +36,15 @@ from wraft.core._journal.records import (
 from wraft.core._journal.writer import Done, write_raised
 from wraft.core._state_machine import Contents, StateMachine
 from wraft.core._threads import wrong_thread
-from wraft.core._types import ANY_APP, CLOSED, CONFIGURATION, DRAFT, MAX_METADATA_BYTES, NodeId, Release
+from wraft.core._types import (
+    ANY_APP,
+    CLOSED,
+    CONFIGURATION,
+    DRAFT,
+    MAX_METADATA_BYTES,
+    NodeId,
+    Release,
+)
 from wraft.core._wire.records import Incarnation
 from wraft.core.errors import InvalidConfig, RaftError, StorageError, StorageFailed, Superseded
 from wraft.core.interfaces import Journal, Storage, TearingStorage
@@ -60,9 +68,9 @@ async def open_journal(
     :param bootstrap: start a new cluster, if the journal is new
     :param cluster: a random id for that cluster
     :param app: the name of this member's app
-    :param release: the cluster's initial release of the app, or ``DRAFT``
+    :param release: the cluster's initial release of the app, or `DRAFT`
     :param check_release: gets the journal's release, and may raise before anything is written
-    :raises WrongApp: the journal belongs to another app, or to a draft and ``release`` is real
+    :raises WrongApp: the journal belongs to another app, or to a draft and `release` is real
     :raises JournalDamaged: a record is damaged or missing
     :raises WrongJournal: the journal belongs to another member
     :raises UnsupportedVersion: a later version wrote it
@@ -122,7 +130,7 @@ async def prepare_bootstrap(storage: Storage, node_id: NodeId, contents: Content
         an error or a crash, the member has none of it and does not bootstrap
     :raises StorageFailed: the storage rejected a record
     :raises InvalidState: the state cannot be saved
-    :raises InvalidConfig: ``node_id`` or the metadata is invalid; nothing was written
+    :raises InvalidConfig: `node_id` or the metadata is invalid; nothing was written
     """
     try:
         machine = StateMachine(contents.state)
@@ -144,7 +152,7 @@ async def prepare_bootstrap(storage: Storage, node_id: NodeId, contents: Content
 async def begin_with_snapshot(
     storage: Storage, node_id: NodeId, first: Configuration, data: bytes
 ) -> None:
-    """Write a journal that starts with this snapshot, or finish a partial one. See ``Admin``.
+    """Write a journal that starts with this snapshot, or finish a partial one. See `Admin`.
 
     The snapshot replaces the first entry, so that no member can catch up without it. A journal that
     a member has already used is left unchanged, because it may contain a vote.
@@ -207,7 +215,7 @@ async def _write_first_records(
 
 
 async def record_start(storage: Storage, restored: Restored, nonce: str) -> StorageFailed | None:
-    """Record the number and nonce of this start in the journal and in ``restored``.
+    """Record the number and nonce of this start in the journal and in `restored`.
 
     Returns the error if the write fails. The member is then read-only and must not tell its peers
     about this start, because the next start would have the same number.

@@ -26,13 +26,13 @@ Done: TypeAlias = Callable[[Exception | None], None]
 
 
 class LoadedStorage(Protocol):
-    """The part of a ``Storage`` that a running member uses."""
+    """The part of a `Storage` that a running member uses."""
 
     def append(self, record: bytes, done: Done, *, sync: bool) -> None:
-        """See ``Storage.append``."""
+        """See `Storage.append`."""
 
     def checkpoint(self, record: bytes, done: Done) -> None:
-        """See ``Storage.checkpoint``."""
+        """See `Storage.checkpoint`."""
 
 
 class JournalWriter:
@@ -50,7 +50,7 @@ class JournalWriter:
         self._storage = storage
 
     def write(self, write: Write | Checkpoint, done: Done) -> None:
-        """Store a write; ``done`` is called as by ``Storage.append``."""
+        """Store a write; `done` is called as by `Storage.append`."""
         if isinstance(write, Checkpoint):
             self._replace(write, done)
             return
@@ -66,11 +66,15 @@ class JournalWriter:
         self._append(record, lambda _: None, sync=True)
 
     def write_digest(self, index: Index, digest: Digest, done: Done) -> None:
-        """Store the digest of the state after entry ``index``."""
+        """Store the digest of the state after entry `index`."""
         self._sequence += 1
         parts = digest.recorded_parts()
         failed_count = digest.failed_count
-        record = encode_record(DigestRecord(sequence=self._sequence, index=index, parts=parts, failed_count=failed_count))
+        record = encode_record(
+            DigestRecord(
+                sequence=self._sequence, index=index, parts=parts, failed_count=failed_count
+            )
+        )
         self.compaction.on_record(len(record))
         self._append(record, done, sync=False)
 
@@ -94,7 +98,7 @@ class JournalWriter:
 
 
 def write_raised(method: str, error: Exception) -> StorageFailed:
-    """Return the error for a storage whose ``append`` or ``checkpoint`` has raised."""
+    """Return the error for a storage whose `append` or `checkpoint` has raised."""
     return StorageFailed(f"the storage's {method} raised {error!r} instead of calling done(error)")
 
 
@@ -161,7 +165,7 @@ class Compaction:
         self._record_bytes += size
 
     def on_slow_entry(self, seconds: float, commands: int) -> None:
-        """Note an entry that took longer than ``ORDINARY_SECONDS``, as it would on replay."""
+        """Note an entry that took longer than `ORDINARY_SECONDS`, as it would on replay."""
         self._slow_seconds += max(0.0, seconds - commands * ORDINARY_SECONDS)
         size = max(2**20, self._checkpoint_bytes) * self._factor
         limit = max(size * _SLOW_SECONDS_PER_BYTE, self.snapshot_seconds / _SLOW_SNAPSHOT_SHARE)
@@ -179,7 +183,7 @@ class Compaction:
         self._slow_seconds = 0.0
 
     def is_due(self, applied_index: Index) -> bool:
-        """Whether to take a snapshot of the state at ``applied_index``."""
+        """Whether to take a snapshot of the state at `applied_index`."""
         entries = applied_index - self.snapshot_index
         if entries <= 0:
             return False
@@ -225,7 +229,7 @@ class Compaction:
 
 
 def _ask(method: Callable[..., T], *arguments: object) -> T:
-    """Call a method of a ``BoundedStorage``."""
+    """Call a method of a `BoundedStorage`."""
     try:
         return method(*arguments)
     except Exception as error:

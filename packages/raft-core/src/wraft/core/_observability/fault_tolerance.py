@@ -37,7 +37,7 @@ _CHOOSE: Final = "If no others return, a person must choose the member to contin
 
 
 def describe_fault_tolerance(status: Status) -> FaultTolerance:
-    """Describe the fault tolerance that ``status`` shows."""
+    """Describe the fault tolerance that `status` shows."""
     voters = len(status.voters)
     if status.error is not None:
         return FaultTolerance(

@@ -23,18 +23,18 @@ _log = logging.getLogger("wraft.core")
 class Notifications:
     """A member's observers, which may be added before it starts.
 
-    Each ``observe_`` method returns a function that removes the observer. Exceptions raised by an
+    Each `observe_` method returns a function that removes the observer. Exceptions raised by an
     observer are logged.
     """
 
     def __init__(self, observers: Observers) -> None:
         self.is_active = False
-        """Whether to call ``notify`` after each run of the pump."""
+        """Whether to call `notify` after each run of the pump."""
         self._observers = observers
         self._applied: Callbacks[[Any, Any]] = Callbacks()
         self._steps: Callbacks[[]] = Callbacks()
         self._has_step_observers = False
-        """Cheaper than ``bool(self._steps)``, in each step."""
+        """Cheaper than `bool(self._steps)`, in each step."""
         self._state: Callbacks[[]] = Callbacks()
         self._status: Callbacks[[Status]] = Callbacks()
         self._events: Callbacks[[Event]] = Callbacks()
@@ -60,7 +60,7 @@ class Notifications:
         return self._state.add(callback)
 
     def observe_status(self, callback: Callable[[Status], None]) -> Callable[[], None]:
-        """Call ``callback`` when an important part of the status has changed."""
+        """Call `callback` when an important part of the status has changed."""
         self.is_active = True
         self._dropped = None
         return self._status.add(callback)
@@ -73,7 +73,7 @@ class Notifications:
         return self._events.add(callback)
 
     def observe_steps(self, callback: Callable[[], None]) -> Callable[[], None]:
-        """Call ``callback`` after each run of the pump, whether or not anything has changed."""
+        """Call `callback` after each run of the pump, whether or not anything has changed."""
         self.is_active = True
         remove = self._steps.add(callback)
 
@@ -86,7 +86,7 @@ class Notifications:
         return unsubscribe
 
     def observe_messages(self, callback: Callable[[NodeId, bytes], None]) -> Callable[[], None]:
-        """Call ``callback`` with the sender and data of each datagram."""
+        """Call `callback` with the sender and data of each datagram."""
         return self._messages.add(callback)
 
     def on_state_replaced(self) -> None:
@@ -149,7 +149,7 @@ class Callbacks(Generic[Arguments]):
     def add(self, callback: Callable[Arguments, None]) -> Callable[[], None]:
         """Add a callback, and return a function that removes it.
 
-        :raises InvalidConfig: ``callback`` is not a plain function
+        :raises InvalidConfig: `callback` is not a plain function
         """
         check_type("callback", callback, Callable, "a function")
         if iscoroutinefunction(callback):

@@ -13,7 +13,7 @@ from types import (
 )
 from typing import Any, Final
 
-from wraft.core._pace import Pace
+from wraft.core._progress_meter import ProgressMeter
 from wraft.core._protection.reachable import Author, held_by, is_code, walk
 from wraft.core._values.annotations import types_in
 from wraft.core._values.structure import field_names, field_setter, has_fields, is_hashable
@@ -33,12 +33,14 @@ class GlobalData:
     :param states: the ids of the State's own copies, which a global may hold
     """
 
-    def __init__(self, kind: type, commands: Any, states: Collection[int], pace: Pace) -> None:
-        self._pace = pace
+    def __init__(
+        self, kind: type, commands: Any, states: Collection[int], meter: ProgressMeter
+    ) -> None:
+        self._meter = meter
         self._author = Author.of(kind)
         self._states = states
         self._misses: dict[Any, int] = {}
-        """For each function with ``functools.cache``, its misses when it was last searched."""
+        """For each function with `functools.cache`, its misses when it was last searched."""
         self._cached: dict[Any, list[object]] = {}
         self._contents: dict[int, object] = {}
         """What each object contained when it was found, by its id."""
@@ -140,7 +142,7 @@ class GlobalData:
 
     def _enters(self, value: object) -> bool:
         """Whether this is unknown mutable data, or may lead to some."""
-        self._pace.add()
+        self._meter.add()
         if id(value) in self._states or id(value) in self._contents:
             return False
         if _is_mutable_data(value) or isinstance(value, _HOLDERS):

@@ -1,7 +1,7 @@
 """The State that a program sees, which follows a private State that no program can reach.
 
 Results, snapshots, digests, backups and exports all come from the private State, so a change made
-outside a command stays in the mirror, where ``check`` finds it and undoes it. The mirror repeats
+outside a command stays in the mirror, where `check` finds it and undoes it. The mirror repeats
 each command immediately. Rebuilding it on demand would pause the member for much longer.
 """
 
@@ -14,8 +14,8 @@ from typing import Any, Final
 
 from wraft.core._commands import check_class, types_of_apply
 from wraft.core._context import Context
-from wraft.core._pace import Pace, long_step
-from wraft.core._protection.shared_globals import Sharing
+from wraft.core._progress_meter import ProgressMeter, long_step
+from wraft.core._protection.shared_globals import AliasGuard
 from wraft.core._values.copying import copy_into, copy_of
 from wraft.core._values.cycles import encode
 from wraft.core._values.equality import compare_alike, differing_fields
@@ -27,14 +27,14 @@ from wraft.core.interfaces import ComparedState, SnapshotState, State
 _log = logging.getLogger("wraft.core")
 
 _BYTES_PER_SECOND: Final = 1_000_000
-"""Limits ``check_if_due`` to about 1% of the time."""
+"""Limits `check_if_due` to about 1% of the time."""
 _MIN_BYTES: Final = 500
 _SLOW_FACTOR: Final = 10
 """How much longer a check takes if the encodings differ."""
 
 
 def private_copy(state: State) -> State:
-    """Return the State to run: a copy, or ``state`` itself if it declares ``mirror = False``.
+    """Return the State to run: a copy, or `state` itself if it declares `mirror = False`.
 
     :raises InvalidState: it is unusable, or cannot be copied
     """
@@ -54,13 +54,13 @@ def private_copy(state: State) -> State:
 
 
 class Mirror:
-    """Keeps ``state`` equal to ``private``. No method raises, or a command would appear to fail."""
+    """Keeps `state` equal to `private`. No method raises, or a command would appear to fail."""
 
     def __init__(
         self,
         state: State,
         private: State,
-        sharing: Sharing,
+        alias_guard: AliasGuard,
         on_progress: Callable[[], None],
         on_differs: Callable[[], None],
     ) -> None:
@@ -68,17 +68,17 @@ class Mirror:
         self.undone: str | None = None
         """A description of the latest difference that was undone."""
         self.on_undone: Callable[[str], None] = _log.error
-        """Called when ``undone`` changes."""
+        """Called when `undone` changes."""
         self._on_differs = on_differs
         """Called before any difference is undone."""
         self._on_progress = on_progress
-        """See ``Observers.on_progress``."""
+        """See `Observers.on_progress`."""
         self.due = -inf
-        """When ``check_if_due`` will check again."""
+        """When `check_if_due` will check again."""
         self._private = private
         commands = types_of_apply(state)[0]
         self._commands = CommandDecoder[Any](commands, type(state))
-        self._apply = sharing.apply_function(state, repeats=True)
+        self._apply = alias_guard.apply_function(state, repeats=True)
         self._bytes = 0
         """The cost of the latest check."""
         # Before Python 3.12, testing for a protocol takes longer than checking a small State.
@@ -106,7 +106,7 @@ class Mirror:
             _log.exception("the state cannot be copied, so `Node.state` is out of date")
 
     def check_if_due(self, now: float) -> bool:
-        """Like ``check``, unless the checks of the last second have used up their share."""
+        """Like `check`, unless the checks of the last second have used up their share."""
         if now < self.due:
             return False
         was_undone = self.check()
@@ -115,31 +115,33 @@ class Mirror:
 
     def check(self) -> bool:
         """Undo and report any difference. Return whether there was one."""
-        with long_step(self._on_progress) as pace:
-            return self._check(pace)
+        with long_step(self._on_progress) as meter:
+            return self._check(meter)
 
-    def _check(self, pace: Pace) -> bool:
+    def _check(self, meter: ProgressMeter) -> bool:
         state, private = self.state, self._private
         self._bytes = _BYTES_PER_SECOND // _SLOW_FACTOR  # in case that it cannot be encoded
         data = None
         with suppress(Exception):  # The user's code or values.
             data = self._encode(private)
             self._bytes = len(data)
-            pace.add_bytes(data)
+            meter.add_bytes(data)
             if data == self._encode(state):
                 return False
         self._bytes *= _SLOW_FACTOR
         is_custom = self._is_custom
         changed = name = type(state).__name__
         if not is_custom:
-            changed = ", ".join(f"{name}.{field}" for field in differing_fields(state, private, pace))
+            changed = ", ".join(
+                f"{name}.{field}" for field in differing_fields(state, private, meter)
+            )
         if not changed or (is_custom and data is None):
             return False
         # Custom snapshots may differ for equal states, and so may values that cannot be encoded.
         is_certain = not is_custom and data is not None
         if isinstance(state, ComparedState) and isinstance(private, ComparedState):
             with suppress(Exception):  # The user's code.
-                is_certain = not compare_alike(state, private, pace)
+                is_certain = not compare_alike(state, private, meter)
         with suppress(Exception):  # The user's values.
             self._on_differs()
         self.reload()

@@ -1,8 +1,8 @@
 """Walks what a State's code can reach: globals, class variables, defaults and closures.
 
-``global_data`` looks there for mutable objects, and the checks for nondeterminism look for
+`global_data` looks there for mutable objects, and the checks for nondeterminism look for
 variables that change and for functions that iterate over sets. This module follows live objects, so
-it needs no source files. Fingerprints cannot use it; see ``_release.fingerprint``.
+it needs no source files. Fingerprints cannot use it; see `_release.fingerprint`.
 """
 
 import gc
@@ -80,7 +80,7 @@ def is_code(value: object) -> bool:
 
 
 def held_by(value: object) -> list[Any]:
-    """Like ``parts_of``, but for an object of any class, and without the simple values."""
+    """Like `parts_of`, but for an object of any class, and without the simple values."""
     return [part for part in gc.get_referents(value) if type(part) not in SIMPLE]
 
 
@@ -94,7 +94,7 @@ def class_variables(kind: type) -> Iterator[Variable]:
 def global_variables(
     code: CodeType, namespace: Mapping[str, Any], names: Iterable[str]
 ) -> Iterator[Variable]:
-    """Yield these globals, and those that ``code`` names in them, as in ``shop.rules.LIMIT``."""
+    """Yield these globals, and those that `code` names in them, as in `shop.rules.LIMIT`."""
     todo = deque(Variable(namespace, name) for name in names)
     modules: set[str] = set()
     while todo:
@@ -144,7 +144,7 @@ def _used_by_function(function: FunctionType) -> Iterator[object]:
 
 
 def _package_of(module: str) -> str:
-    """Return the outermost package. ``wraft`` is only a namespace, so it does not count."""
+    """Return the outermost package. `wraft` is only a namespace, so it does not count."""
     parts = module.split(".")
     return ".".join(parts[:2]) if parts[0] == "wraft" else parts[0]
 

@@ -23,8 +23,8 @@ class SpareCopy:
 
     The mirror cannot serve as that copy, because a program may have changed it.
 
-    :param apply: applies a command to ``spare``
-    :param on_shared: see ``repair``
+    :param apply: applies a command to `spare`
+    :param on_shared: see `repair`
     """
 
     def __init__(
@@ -75,7 +75,7 @@ class SpareCopy:
 
 
 class RedoLog:
-    """Restores a ``SnapshotState``, which only its own methods can copy or compare.
+    """Restores a `SnapshotState`, which only its own methods can copy or compare.
 
     We keep one snapshot and the commands applied since. A rollback restores it and reapplies those
     commands. A new one is taken once the commands outweigh it, and after each rollback. The
@@ -108,7 +108,7 @@ class RedoLog:
         self.record_change(partial(self._apply_again, data, context))
 
     def record_change(self, redo: Callable[[], object]) -> None:
-        """Keep any other change, which ``redo`` can repeat."""
+        """Keep any other change, which `redo` can repeat."""
         self._changes.append(redo)
         self._budget -= _COMMAND_WEIGHT
         if self._budget < 0:

@@ -1,6 +1,6 @@
 """Keeps the copies of a State from sharing objects through their module.
 
-After ``self.items = DEFAULTS``, all copies in a process would hold the same list, and append each
+After `self.items = DEFAULTS`, all copies in a process would hold the same list, and append each
 later item once for each of them. Searching the State after every command would be too slow, but a
 command that stores a global changes its reference count, and the State then gets a copy instead.
 
@@ -8,7 +8,7 @@ A command that stores one global in two places fails. A change to one place woul
 other too, and cannot be detected afterwards: a transfer between them leaves the global as it was.
 
 Counting misses the globals that cannot be found, and it only samples the rows of large tables. So
-``Sharing.check`` searches the State itself before it is saved.
+`AliasGuard.check` searches the State itself before it is saved.
 """
 
 import gc
@@ -27,7 +27,7 @@ from msgspec import inspect
 
 from wraft.core._commands import apply_function, clear_locals, types_of_apply
 from wraft.core._context import Context
-from wraft.core._pace import Pace, long_step
+from wraft.core._progress_meter import ProgressMeter, long_step
 from wraft.core._protection.global_data import SMALL, GlobalData, References
 from wraft.core._values.coercions import ValueChanged
 from wraft.core._values.copying import copy_into, copy_of
@@ -64,7 +64,7 @@ Wrapper: TypeAlias = Callable[[Apply], Apply]
 
 
 def unwrapped(apply: Apply) -> Apply:
-    """The ``Wrapper`` that changes nothing."""
+    """The `Wrapper` that changes nothing."""
     return apply
 
 
@@ -72,10 +72,10 @@ class SharedObject(ValueChanged):
     """A State holds a global that commands may have modified once for each of its copies."""
 
 
-class Sharing:
+class AliasGuard:
     """Gives each copy of a State its own copy of the globals that commands store in it.
 
-    :param wrap_repeats: see ``StateMachine``
+    :param wrap_repeats: see `StateMachine`
     """
 
     def __init__(
@@ -100,13 +100,13 @@ class Sharing:
 
     @cached_property
     def _globals(self) -> GlobalData:
-        with long_step(self._on_progress) as pace:
-            return GlobalData(self._kind, self._commands, self._states, pace)
+        with long_step(self._on_progress) as meter:
+            return GlobalData(self._kind, self._commands, self._states, meter)
 
     def apply_function(
         self, state: State, *, repeats: bool = False
     ) -> Callable[[Any, Context], Any]:
-        """Return ``apply`` for one copy. A State whose code uses no mutable global pays nothing.
+        """Return `apply` for one copy. A State whose code uses no mutable global pays nothing.
 
         :param repeats: it only repeats commands that another copy has applied
         """
@@ -130,7 +130,7 @@ class Sharing:
     def _detaching(
         self, apply: Callable[[Any, Context], Any], state: State, *, repeats: bool
     ) -> Callable[[Any, Context], Any]:
-        """Return an ``apply`` that detaches each global to which a command adds a reference."""
+        """Return an `apply` that detaches each global to which a command adds a reference."""
 
         def apply_and_detach(command: Any, context: Context) -> Any:
             kind = type(command)
@@ -261,7 +261,7 @@ class Sharing:
 
 @cache
 def _uses_globals(kind: type, commands: Any) -> bool:
-    return bool(GlobalData(kind, commands, (), Pace()))
+    return bool(GlobalData(kind, commands, (), ProgressMeter()))
 
 
 @cache
@@ -293,10 +293,10 @@ def _count_places(state: State, ids: set[int], on_progress: Callable[[], None]) 
     """Count the places in a whole State that hold these objects, without looking inside them."""
     found, seen = Counter[int](), set[int]()
     holders: list[object] = [state]
-    with long_step(on_progress) as pace:
+    with long_step(on_progress) as meter:
         while holders:
             for value in gc.get_referents(holders.pop()):
-                pace.add()
+                meter.add()
                 if id(value) in ids:
                     found[id(value)] += 1
                 elif _may_hold_objects(value.__class__) and id(value) not in seen:
@@ -317,23 +317,23 @@ def _newest_in(holder: Any) -> list[tuple[Any, Any]]:
 def _held_elsewhere(state: Any, on_progress: Callable[[], None]) -> list[tuple[str, object]]:
     """Return the objects in a State that something else refers to as well, each with its field."""
     title = type(state).__name__
-    with long_step(on_progress) as pace:
+    with long_step(on_progress) as meter:
         if isinstance(state, SnapshotState):
-            return [(title, value) for value in _search(gc.get_referents(state), pace)]
+            return [(title, value) for value in _search(gc.get_referents(state), meter)]
         return [
             (f"{title}.{name}", value)
             for name in _nested_fields(state.__class__)
-            for value in _search([getattr(state, name, None)], pace)
+            for value in _search([getattr(state, name, None)], meter)
         ]
 
 
-def _search(roots: list[Any], pace: Pace) -> Iterable[object]:
+def _search(roots: list[Any], meter: ProgressMeter) -> Iterable[object]:
     """Search values of one type together, which leaves the work to C."""
     found: dict[int, object] = {}
     todo = [roots]
     while todo:
         column = todo.pop()
-        pace.add(len(column))
+        meter.add(len(column))
         kinds: set[Any] = set(map(type, column))
         for kind in filter(_may_hold_objects, kinds):
             if len(kinds) > 1:
@@ -343,9 +343,13 @@ def _search(roots: list[Any], pace: Pace) -> Iterable[object]:
                 continue  # Immutable values may be shared.
             if max(map(sys.getrefcount, column)) > HELD_ONCE:
                 counts = list(map(sys.getrefcount, column))
-                shared = {id(value): value for value in compress(column, map(HELD_ONCE.__lt__, counts))}
+                shared = {
+                    id(value): value for value in compress(column, map(HELD_ONCE.__lt__, counts))
+                }
                 column = list(compress(column, map(HELD_ONCE.__ge__, counts)))
-                column += [value for key, value in shared.items() if key not in found]  # Ends cycles.
+                column += [
+                    value for key, value in shared.items() if key not in found
+                ]  # Ends cycles.
                 found |= shared
             todo += _columns_in(kind, column)
     return found.values()

@@ -1,13 +1,13 @@
 """Releases: saved copies of a State's code, so that an update cannot rewrite history.
 
-- ``fingerprint`` extracts and hashes the code that a State uses.
-- ``catalog`` finds the saved releases, and which of them is running.
-- ``rules`` rejects code that a saved copy could not reproduce.
-- ``conversion`` passes the commands of earlier releases through ``migrate_command``.
-- ``authoring`` is ``wraft release``, which only a developer's machine imports.
+- `fingerprint` extracts and hashes the code that a State uses.
+- `catalog` finds the saved releases, and which of them is running.
+- `rules` rejects code that a saved copy could not reproduce.
+- `conversion` passes the commands of earlier releases through `migrate_command`.
+- `authoring` is `wraft release`, which only a developer's machine imports.
 
-``_state_machine.switching`` moves a running State to the next release, at the entry that
-``_consensus.extensions.releases`` chooses.
+`_state_machine.switching` moves a running State to the next release, at the entry that
+`_consensus.extensions.releases` chooses.
 """
 
 from wraft.core._release.catalog import releases_of, stored_version

@@ -1,12 +1,12 @@
 """Finds the saved releases of a State, and identifies the code that is running.
 
-``wraft release`` writes the releases into the State's package, or next to its single module::
+`wraft release` writes the releases into the State's package, or next to its single module::
 
     shop/_releases/r1_FINGERPRINT/__init__.py     APP, STATE = "shop.state:Shop", and AMENDS
     shop/_releases/r1_FINGERPRINT/shop/state.py
 
 There is no index, so git merges two branches that each made a release 2 by keeping both.
-``APP`` tells apart the States that share a folder. ``AMENDS`` has the new fingerprints of earlier
+`APP` tells apart the States that share a folder. `AMENDS` has the new fingerprints of earlier
 releases that were deliberately edited. A copy is imported only when the log needs it.
 """
 
@@ -76,7 +76,7 @@ class Releases:
         self.app = app_name_of_class(kind)
         self.is_draft = False
         self.is_under_test = False
-        """Whether the clusters that run it are discarded afterwards; see ``require_number``."""
+        """Whether the clusters that run it are discarded afterwards; see `require_number`."""
         self._converts_data = hasattr(kind, "migrate")
         self.converts_commands = hasattr(kind, "migrate_command")
         self.copies: dict[Release, Copy] = {}
@@ -85,7 +85,9 @@ class Releases:
         sources = None if original_module(kind.__module__) else sources_of(kind)
         if sources:
             copies = copies_in(sources.folder / RELEASES, sources.home)
-            self.copies = {candidate: copy for candidate, copy in copies.items() if copy.app == self.app}
+            self.copies = {
+                candidate: copy for candidate, copy in copies.items() if copy.app == self.app
+            }
             if self.copies:
                 sources.known.update(_modules_in(self.copies[next(reversed(self.copies))]))
             self.code = extract(sources, kind.__qualname__)
@@ -100,7 +102,10 @@ class Releases:
         self.usable: tuple[Release, ...] = (self.own,) if self.own else ()
         """What this program can run. Only released code can take over from earlier releases."""
         if self.own in self.all:
-            self.usable = (*(candidate for candidate in self.all if candidate.number < self.number), *self.usable)
+            self.usable = (
+                *(candidate for candidate in self.all if candidate.number < self.number),
+                *self.usable,
+            )
 
     @property
     def is_released(self) -> bool:
@@ -114,7 +119,7 @@ class Releases:
 
     @property
     def own_folder(self) -> str:
-        """Where ``files`` belong, relative to the folder that has the releases."""
+        """Where `files` belong, relative to the folder that has the releases."""
         return f"{RELEASES}/{release_name(self.own)}" if self.own else ""
 
     def make_draft(self) -> None:
@@ -141,7 +146,7 @@ class Releases:
 
         :param stored: the release in the member's journal
         :param is_volatile: the member stores nothing, so only its commands can outlast it
-        :param data_directory: see ``Advice``
+        :param data_directory: see `Advice`
         :raises InvalidState: the code must be released first
         """
         if self.is_draft or self.own in self.all or self.is_under_test:
@@ -206,7 +211,10 @@ class Releases:
         return self.copies[release].load()
 
     def require_unedited(self, release: Release) -> None:
-        """:raises InvalidState: a saved release was edited, and not amended"""
+        """Check a release's saved code against its fingerprint.
+
+        :raises InvalidState: a saved release was edited, and not amended
+        """
         copy = self.copies[release]
         if copy.read().fingerprint() != self._expected(release):
             raise InvalidState(
@@ -235,7 +243,11 @@ class Releases:
         if self.code is None:
             return self.all[-1] if self.all else None
         found = self.code.fingerprint()
-        same = [candidate for candidate in self.all if candidate.hash == found == self._expected(candidate)]
+        same = [
+            candidate
+            for candidate in self.all
+            if candidate.hash == found == self._expected(candidate)
+        ]
         return same[-1] if same else Release(self.next_number, found)
 
     def _expected(self, release: Release) -> str:
@@ -246,11 +258,11 @@ class Releases:
 
 
 releases_of: Final[Callable[[type], Releases]] = cache(Releases)
-"""Returns the cached ``Releases`` of a State class."""
+"""Returns the cached `Releases` of a State class."""
 
 
 def app_name_of_class(kind: type) -> str:
-    """Return the State's ``app_name``, or else its class name.
+    """Return the State's `app_name`, or else its class name.
 
     The name is truncated to 32 bytes, because every message header carries it.
     """
@@ -260,19 +272,19 @@ def app_name_of_class(kind: type) -> str:
 
 
 def stored_version(state: object) -> int:
-    """Return the version recorded in this State's snapshots and files, which ``migrate`` gets."""
+    """Return the version recorded in this State's snapshots and files, which `migrate` gets."""
     return releases_of(type(state)).number
 
 
 def releases_in(folder: Path) -> list[Release]:
-    """Return the releases in a ``_releases`` folder, oldest first."""
+    """Return the releases in a `_releases` folder, oldest first."""
     names = {path.parent.name for path in folder.glob("*/__init__.py*")}
     matches = filter(None, map(RELEASE_NAME.fullmatch, sorted(names)))
     return sorted((Release(int(match[1]), match[2]) for match in matches), key=attrgetter("number"))
 
 
 def copies_in(folder: Path, home: str) -> dict[Release, Copy]:
-    """Like ``releases_in``, with their copies."""
+    """Like `releases_in`, with their copies."""
     return {release: Copy(folder / release_name(release), home) for release in releases_in(folder)}
 
 

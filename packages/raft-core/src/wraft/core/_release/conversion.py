@@ -1,7 +1,7 @@
 """Commands that were written for another release than the one that applies them.
 
 Each batch, queued command and timer has a *version*: the number of the release that it was written
-for. It keeps its original bytes, and passes through the State's ``migrate_command`` only when it is
+for. It keeps its original bytes, and passes through the State's `migrate_command` only when it is
 applied or shown, so it can never be converted twice.
 
 No release can convert the commands of a later one. A program that is ahead of its cluster therefore
@@ -31,7 +31,7 @@ DROPPED: Final = b""
 
 
 class Converter:
-    """Converts commands for the State class ``kind``, whose release has the number ``version``."""
+    """Converts commands for the State class `kind`, whose release has the number `version`."""
 
     def __init__(self, kind: type, version: int) -> None:
         self.version = version
@@ -42,7 +42,7 @@ class Converter:
         self._codec_of: Callable[[int], Codec | None] = cache(self._load_codec)
 
     def convert(self, data: bytes, version: int) -> bytes:
-        """Return a command of ``version`` in this release's form, or ``DROPPED``.
+        """Return a command of `version` in this release's form, or `DROPPED`.
 
         :param version: 0 stands for this release
         :raises StateFailed: the hook has failed in a way that other members may not see
@@ -63,7 +63,7 @@ class Converter:
             return DROPPED
 
     def are_unchanged_since(self, version: int, commands: Collection[bytes]) -> bool:
-        """Whether these commands of this release mean the same in all since ``version``."""
+        """Whether these commands of this release mean the same in all since `version`."""
         with suppress(Exception):  # The user's hook need not expect a command in the new form.
             return all(self._fit(each, commands) for each in range(version, self.version))
         return False
@@ -85,7 +85,10 @@ class Converter:
 
 
 def _encode_converted(command: Any) -> bytes:
-    """:raises ValueError: keys were edited to be equal, so decoding would keep only one of them"""
+    """Encode the result of `migrate_command`.
+
+    :raises ValueError: keys were edited to be equal, so decoding would keep only one of them
+    """
     data = encode(command)
     if len(encode(_decode_for_hook(data))) < len(data):
         raise ValueError("it has made two keys of a dict equal: merge or remove them there")

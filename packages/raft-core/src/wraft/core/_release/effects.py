@@ -5,7 +5,7 @@ the members differ, and a write to a database is repeated.
 
 The search goes by names, and follows each function that a command evidently uses. A query may
 therefore use a clock, and so may the default of an argument, which its caller computes. What the
-search misses, ``StateChecks`` and the comparison of digests find at run time.
+search misses, `StateChecks` and the comparison of digests find at run time.
 """
 
 import ast
@@ -262,7 +262,7 @@ def _has_factory(field: ast.AST) -> bool:
 
 
 def _variables_in(node: ast.AST) -> set[str]:
-    """Return the local names of a function, which hide imports such as ``time`` or ``choice``."""
+    """Return the local names of a function, which hide imports such as `time` or `choice`."""
     if not isinstance(node, ast.FunctionDef):
         return set()
     nodes = list(ast.walk(node))

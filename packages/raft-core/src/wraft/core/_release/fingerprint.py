@@ -1,10 +1,10 @@
 """Extracts the code that a State uses from its author's modules, and computes its fingerprint.
 
 Starting at the State's class, it keeps each top-level statement that defines or modifies a name
-that the kept statements use. A *path* is a dotted name, such as ``shop.rules.LIMIT``.
+that the kept statements use. A *path* is a dotted name, such as `shop.rules.LIMIT`.
 
 Clusters store fingerprints, so a change to what is kept or hashed is a change of format. That is
-also why this reads the source instead of following live objects, as ``reachable`` does: a
+also why this reads the source instead of following live objects, as `reachable` does: a
 fingerprint must not depend on the version of Python or on what has run, and a release needs the
 text itself.
 """
@@ -38,7 +38,7 @@ class Code(NamedTuple):
     files: Mapping[str, str]
     """The modules by file name, such as "shop/state.py". They import each other relatively."""
     deferred: tuple[str, ...] = ()
-    """The modules that a function imports when it runs. Only ``extract`` finds them."""
+    """The modules that a function imports when it runs. Only `extract` finds them."""
 
     def modules(self) -> dict[str, str]:
         """Return the name of the module in each file."""
@@ -75,7 +75,7 @@ def extract(sources: Sources, name: str) -> Code | None:
 
 
 def module_of(file: str) -> str:
-    """Return the name of the module in one of ``Code.files``."""
+    """Return the name of the module in one of `Code.files`."""
     return file.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
 
 
@@ -181,10 +181,12 @@ class _Selection:
                         self._keep(module, statement)
 
     def files(self) -> dict[str, str]:
-        """Return ``Code.files``."""
+        """Return `Code.files`."""
         files: dict[str, str] = {}
         for module in self._included:
-            tree = ast.Module([statement for statement in module.statements if statement in self._kept], [])
+            tree = ast.Module(
+                [statement for statement in module.statements if statement in self._kept], []
+            )
             copy = _Copier(module, self._sources).visit(tree)
             files[module.file.as_posix()] = ast.unparse(copy) + "\n"
             for parent in module.file.parents[:-1]:
@@ -235,7 +237,7 @@ class _Selection:
                     self._use(path)
 
     def _resolve(self, module: _Module, path: str) -> tuple[_Module | None, str]:
-        """Follow imports to the module that defines a global, as ``_split`` returns it."""
+        """Follow imports to the module that defines a global, as `_split` returns it."""
         seen: set[ast.stmt] = set()
         found: _Module | None = module
         while found:
@@ -294,7 +296,11 @@ class _Selection:
                 parameters = {node.arg for node in inner if isinstance(node, ast.arg)}
                 changed = parameters & {path.partition(".")[0] for path in paths}
                 if changed - {"self", "cls"}:
-                    written += [_path_of(argument) for argument in arguments if not isinstance(argument, ast.Call)]
+                    written += [
+                        _path_of(argument)
+                        for argument in arguments
+                        if not isinstance(argument, ast.Call)
+                    ]
                 if "cls" in changed:
                     written.append(callee)
                 if function not in seen:
@@ -311,7 +317,7 @@ class _Selection:
 
 
 def _executed(node: ast.AST) -> Iterator[ast.AST]:
-    """Like ``ast.walk``, but without the inside of functions."""
+    """Like `ast.walk`, but without the inside of functions."""
     yield node
     if not isinstance(node, _Function):
         for child in ast.iter_child_nodes(node):
@@ -354,11 +360,13 @@ def _free(node: ast.AST) -> set[str]:
         outside = [node.generators[0].iter]
     else:
         return paths
-    return {path for path in paths if path.partition(".")[0] not in local}.union(*map(_free, outside))
+    return {path for path in paths if path.partition(".")[0] not in local}.union(
+        *map(_free, outside)
+    )
 
 
 def _quoted_types(statement: ast.stmt) -> set[str]:
-    """Return the paths in forward references, such as ``list["Item"]``."""
+    """Return the paths in forward references, such as `list["Item"]`."""
     todo: list[ast.AST] = [node for node in _executed(statement) if isinstance(node, ast.Subscript)]
     for node in ast.walk(statement):
         if annotation := getattr(node, "annotation", None) or getattr(node, "returns", None):
@@ -377,7 +385,7 @@ def _quoted_types(statement: ast.stmt) -> set[str]:
 
 
 def _path_of(node: ast.AST) -> str:
-    """Return "a.b" for ``a.b``, ``a[0].b`` and ``a().b``, or "" if it starts with no name."""
+    """Return "a.b" for `a.b`, `a[0].b` and `a().b`, or "" if it starts with no name."""
     match node:
         case ast.Name(name):
             return name
@@ -426,7 +434,9 @@ def _functions(definitions: list[ast.stmt], callee: str) -> Iterator[ast.Functio
             yield definition
         elif isinstance(definition, ast.ClassDef):
             names = {"__init__", "__post_init__"} if name == definition.name else {name}
-            yield from (f for f in definition.body if isinstance(f, ast.FunctionDef) and f.name in names)
+            yield from (
+                f for f in definition.body if isinstance(f, ast.FunctionDef) and f.name in names
+            )
 
 
 # --- the copy and its canonical form --------------------------------------------------------------
@@ -444,7 +454,9 @@ class _Copier(ast.NodeTransformer):
             node.body = [
                 statement
                 for statement in node.body
-                if not (isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant))
+                if not (
+                    isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
+                )
             ] or [ast.Pass()]
         return super().generic_visit(node)
 
@@ -491,7 +503,7 @@ def _neutral(module: str, main: str) -> str:
 
 
 def _canonical(node: object, main: str) -> str:
-    """Like ``ast.dump``, but without the empty fields, of which newer Pythons have more."""
+    """Like `ast.dump`, but without the empty fields, of which newer Pythons have more."""
     match node:
         case list():
             return f"[{','.join(_canonical(child, main) for child in node)}]"

@@ -21,7 +21,7 @@ def imports_of(node: ast.AST) -> Iterator[tuple[str, str]]:
 
 
 def is_command(function: ast.FunctionDef) -> bool:
-    """Whether this is a ``@command``, or ``apply``."""
+    """Whether this is a `@command`, or `apply`."""
     decorators = map(ast.unparse, function.decorator_list)
     return function.name == "apply" or any("command" in decorator for decorator in decorators)
 

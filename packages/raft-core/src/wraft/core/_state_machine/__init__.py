@@ -1,8 +1,8 @@
 """Applies the log's entries to the user's State, in order and exactly once.
 
-To follow an entry, read ``StateMachine.apply`` in ``state_machine``. It skips duplicates
-(``sessions``), and passes each new command to ``Program.apply`` in ``program``. The other modules
-matter only with timers (``timeline``), at the ``quota``, or during an update (``switching``).
+To follow an entry, read `StateMachine.apply` in `state_machine`. It skips duplicates
+(`sessions`), and passes each new command to `Program.apply` in `program`. The other modules
+matter only with timers (`timeline`), at the `quota`, or during an update (`switching`).
 
 Nothing here knows the algorithm.
 """
@@ -23,10 +23,10 @@ from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.timeline import TIMER_INTERVAL, Contents, Timeline, Timer
 
 __all__ = [
-    "ENTRY_INDEX",
-    "PROGRESS_COUNT",
     "COMMAND_OVERHEAD",
+    "ENTRY_INDEX",
     "MAX_RESULT_BYTES",
+    "PROGRESS_COUNT",
     "SESSION_OVERHEAD",
     "TIMER_INTERVAL",
     "Contents",

@@ -9,7 +9,7 @@ from msgspec import Struct, field
 
 ENTRY_INDEX: Final = 0
 PROGRESS_COUNT: Final = 1
-"""The positions of the two numbers in ``Observers.applying``."""
+"""The positions of the two numbers in `Observers.applying`."""
 
 
 class Observers(Struct, kw_only=True):
@@ -22,7 +22,7 @@ class Observers(Struct, kw_only=True):
     on_applied: Callable[[Any, Any], None] | None = None
     """Called with each applied command and its result, except failed commands and duplicates."""
     on_failed: Callable[[Exception], None] | None = None
-    """Called with any exception from a command or timer, except ``Refused``."""
+    """Called with any exception from a command or timer, except `Refused`."""
     on_progress: Callable[[], bool] | None = None
     """Called for each command and during long steps, to send heartbeats. Must not raise.
 
@@ -31,7 +31,7 @@ class Observers(Struct, kw_only=True):
     run_rollback: Callable[[Callable[[], None]], None] = call
     """Calls the function that rolls back a failed command, so that a member can time it."""
     applying: list[int] | memoryview = field(default_factory=lambda: [0, 0])
-    """See ``Environment.applying``."""
+    """See `Environment.applying`."""
 
     def report_progress(self) -> None:
         if self.on_progress is not None:

@@ -1,8 +1,8 @@
 """One release's code with its data, which it keeps in up to three copies of the State.
 
-- ``Program.state`` is the authority: results, snapshots and digests come from it.
-- The *spare* repeats each successful command, so that a failed one can be undone (``rollback``).
-- The *mirror* repeats them too, and is the only copy that the user's code may hold (``mirror``).
+- `Program.state` is the authority: results, snapshots and digests come from it.
+- The *spare* repeats each successful command, so that a failed one can be undone (`rollback`).
+- The *mirror* repeats them too, and is the only copy that the user's code may hold (`mirror`).
 """
 
 import inspect
@@ -25,13 +25,13 @@ from wraft.core._commands import (
     wants_rollback,
 )
 from wraft.core._context import Context
-from wraft.core._pace import long_step
+from wraft.core._progress_meter import long_step
 from wraft.core._protection import (
+    AliasGuard,
     Apply,
     Mirror,
     RedoLog,
     SharedObject,
-    Sharing,
     SpareCopy,
     Wrapper,
     unwrapped,
@@ -70,17 +70,17 @@ _LARGE_DRAFT_BYTES: Final = 256 * 1024
 
 
 class RollbackFailed(Exception):
-    """The state is unknown. Unlike a ``StateFailed``, this cannot come from a command's code."""
+    """The state is unknown. Unlike a `StateFailed`, this cannot come from a command's code."""
 
 
 class Program:
     """Runs one release of a State's code, and keeps the copies of its state equal.
 
     :param shown: an equal State that becomes the mirror
-    :param checks_restore: ``save`` restores each custom snapshot as a trial
-    :param is_draft: fail a command that leaves the state unstorable, and see ``StateDecoder``
-    :param wrap_repeats: see ``StateMachine``
-    :raises InvalidState: ``apply`` is not annotated, or the state cannot be saved
+    :param checks_restore: `save` restores each custom snapshot as a trial
+    :param is_draft: fail a command that leaves the state unstorable, and see `StateDecoder`
+    :param wrap_repeats: see `StateMachine`
+    :raises InvalidState: `apply` is not annotated, or the state cannot be saved
     """
 
     def __init__(
@@ -105,12 +105,12 @@ class Program:
         self.sized = state if isinstance(state, SizedState) else None
         """The state, if the quota applies to it."""
         self.has_changed = True
-        """Whether the state may have changed since ``Programs.update_own`` last migrated it."""
+        """Whether the state may have changed since `Programs.update_own` last migrated it."""
         self.converter = Converter(type(state), self.version)
         self.serializer = serializer_of(state, self.version, on_progress, is_draft=is_draft)
-        self.sharing = Sharing(state, on_progress, wrap_repeats)
+        self.alias_guard = AliasGuard(state, on_progress, wrap_repeats)
         self._on_progress = on_progress
-        self._apply = self.sharing.apply_function(state)
+        self._apply = self.alias_guard.apply_function(state)
         self._redo = wrap_repeats(self._apply)
         self._rollback: SpareCopy | RedoLog | None = None
         if wants_rollback(state):
@@ -119,7 +119,9 @@ class Program:
                 self._apply = partial(self._apply_and_save, self._apply)
         self.mirror: Mirror | None = None
         if shown is not None:
-            self.mirror = Mirror(shown, state, self.sharing, on_progress, self._on_mirror_differs)
+            self.mirror = Mirror(
+                shown, state, self.alias_guard, on_progress, self._on_mirror_differs
+            )
         self._blank: Any = None
         if checks_restore and isinstance(state, SnapshotState):
             self._blank = deepcopy(state)
@@ -127,14 +129,17 @@ class Program:
     # --- commands ------------------------------------------------------------------------------
 
     def decode_command(self, data: bytes) -> Any:
-        """:raises UnsupportedVersion: this release cannot decode it"""
+        """Decode a command that is in this release's form.
+
+        :raises UnsupportedVersion: this release cannot decode it
+        """
         try:
             return self.codec.commands.decode_all((data,))[0]
         except msgspec.DecodeError as error:
             raise unsupported_command(error) from error
 
     def convert(self, encoded: Collection[bytes], version: int) -> list[bytes]:
-        """Return commands of ``version`` in this release's form. See ``Converter``."""
+        """Return commands of `version` in this release's form. See `Converter`."""
         if self.release is None:  # Code that runs unchecked may not know its own number.
             version = min(version, self.version)
         return [self.converter.convert(data, version) for data in encoded]
@@ -226,7 +231,7 @@ class Program:
         return Outcome(APPLIED, data)
 
     def on_forced_recovery(self, forced_at: int) -> None:
-        """Tell a ``RecoveryAwareState`` of a forced recovery.
+        """Tell a `RecoveryAwareState` of a forced recovery.
 
         :raises StateFailed: the State has raised an exception
         """
@@ -246,9 +251,9 @@ class Program:
     def save(self) -> bytes:
         """Encode the state, and check as far as possible that the result may replace the log.
 
-        :raises Exception: it may not, or ``State.snapshot`` has failed
+        :raises Exception: it may not, or `State.snapshot` has failed
         """
-        self._check_sharing()
+        self._check_aliases()
         data: object = self.serializer.save()
         if not isinstance(data, bytes):
             name = type(self.state).__name__
@@ -266,21 +271,21 @@ class Program:
     def load(self, data: bytes) -> None:
         """Replace the state with one saved by this or another version."""
         self.serializer.load(data)
-        self.sharing.error = None
+        self.alias_guard.error = None
         if self._rollback is not None:
             self._rollback.reset(data)
         self._on_replaced()
 
     def take_over(self, old: "Program", version: int) -> None:
-        """Replace the state with that of an earlier release, through ``migrate``.
+        """Replace the state with that of an earlier release, through `migrate`.
 
-        If that state cannot be stored, ``migrate`` gets the offending values as they are. Those
+        If that state cannot be stored, `migrate` gets the offending values as they are. Those
         that it does not correct are kept, so that an unrelated release does not lock the data. The
         same goes for an object that is stored in two places.
 
-        :param version: the number under which the code of ``old`` is saved
+        :param version: the number under which the code of `old` is saved
         """
-        old.note_sharing()
+        old.note_aliases()
         try:
             data = old.serializer.save()
         except MemoryError:
@@ -289,7 +294,7 @@ class Program:
             self._take_over_unstorable(old, version)
         else:
             self.load(data if isinstance(old.state, SnapshotState) else with_version(data, version))
-        self.sharing.error = old.sharing.error  # The data is still wrong, so keep the log.
+        self.alias_guard.error = old.alias_guard.error  # The data is still wrong, so keep the log.
 
     def _take_over_unstorable(self, old: "Program", version: int) -> None:
         origins = Origins()
@@ -307,15 +312,15 @@ class Program:
         kind = type(self.state)
         fitted = StateDecoder(kind, self.version).fit(stored, version)
         new = self.codec.run(from_stored, fitted, msgspec.inspect.type_info(kind), origins)
-        with long_step(self._on_progress) as pace:
+        with long_step(self._on_progress) as meter:
             for copy in self._copies():
-                copy_graph(copy, new, pace)
+                copy_graph(copy, new, meter)
         self.has_changed = True
 
     # --- the copies ----------------------------------------------------------------------------
 
     def copy_state(self) -> State:
-        """Return a copy of ``state`` to hand out. Raises TypeError if it cannot be copied."""
+        """Return a copy of `state` to hand out. Raises TypeError if it cannot be copied."""
         is_custom = isinstance(self.state, SnapshotState)
         return deepcopy(self.state) if is_custom else copy_of(self.state, self._on_progress)
 
@@ -326,14 +331,14 @@ class Program:
             self._rollback = RedoLog(self.serializer, self._redo, commands, self._on_progress)
             return
         spare = copy_of(self.state)
-        apply = self.sharing.apply_function(spare, repeats=True)
+        apply = self.alias_guard.apply_function(spare, repeats=True)
         self._rollback = SpareCopy(
             self.state,
             spare,
             apply,
             commands,
             on_progress=self._on_progress,
-            on_shared=self.note_sharing,
+            on_shared=self.note_aliases,
         )
 
     def _on_replaced(self) -> None:
@@ -347,18 +352,21 @@ class Program:
             copies.insert(0, self._rollback.spare)
         return copies
 
-    def _check_sharing(self) -> None:
-        """:raises SharedObject: see ``Sharing.check``"""
-        first, *others = self._copies()  # The spare, since a rollback may have replaced the object.
-        self.sharing.check(first, others)
+    def _check_aliases(self) -> None:
+        """Check that no object is stored in two places.
 
-    def note_sharing(self) -> None:
+        :raises SharedObject: see `AliasGuard.check`
+        """
+        first, *others = self._copies()  # The spare, since a rollback may have replaced the object.
+        self.alias_guard.check(first, others)
+
+    def note_aliases(self) -> None:
         """Check before copying removes the evidence. The next snapshot reports the result."""
         with suppress(SharedObject):
-            self._check_sharing()
+            self._check_aliases()
 
     def _on_mirror_differs(self) -> None:
-        self.note_sharing()
+        self.note_aliases()
         if isinstance(self._rollback, SpareCopy):
             # If a command was not deterministic, the spare has other values too.
             self._rollback.record_change()

@@ -10,7 +10,7 @@ from wraft.core.errors import (
 
 
 class Quota:
-    """Limits the size of the active release's state, if that is a ``SizedState``."""
+    """Limits the size of the active release's state, if that is a `SizedState`."""
 
     def __init__(self, programs: Programs) -> None:
         self.limit = DEFAULT_QUOTA
@@ -30,7 +30,10 @@ class Quota:
         return (self.counted_size() or 0) >= self.limit
 
     def check(self, command: Any) -> None:
-        """:raises QuotaExceeded: the state is full, and this command would make it larger"""
+        """Check that a command may be applied.
+
+        :raises QuotaExceeded: the state is full, and this command would make it larger
+        """
         sized = self._programs.active.sized
         if sized is not None and sized.grows_with(command) and self.is_full():
             raise QuotaExceeded(

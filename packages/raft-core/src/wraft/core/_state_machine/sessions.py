@@ -4,14 +4,14 @@ A client that gets no reply must retry, so the log may contain a command twice. 
 therefore carries a client id and a sequence number. All members keep the same table of outcomes,
 and a duplicate gets the outcome of the original.
 
-The table is bounded: beyond ``MAX_CLIENTS``, the least recently active session expires. That
+The table is bounded: beyond `MAX_CLIENTS`, the least recently active session expires. That
 client's commands may still be in the log or in flight, and must not be applied twice. To detect
-them, each command carries ``proposed_at``: how many commands had been applied when it was first
-proposed, a number that all members agree on. When a session expires, the ``horizon`` advances to
+them, each command carries `proposed_at`: how many commands had been applied when it was first
+proposed, a number that all members agree on. When a session expires, the `horizon` advances to
 its last command. A command proposed before the horizon by a client without a session may be a
 duplicate, so it gets EXPIRED and is not applied. Its proposer also applies the log, and so knows
-whether the command was applied earlier. If not, it retries with a new ``proposed_at``
-(``_driver.proposals``).
+whether the command was applied earlier. If not, it retries with a new `proposed_at`
+(`_driver.proposals`).
 
 Clients do not register: their first command starts a session. Clients whose names share a prefix up
 to a "/", such as those of one token, form a group, which cannot evict all other sessions.
@@ -60,11 +60,11 @@ COMMAND_OVERHEAD: Final = 5
 class SessionCommands(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False):
     """The data of a COMMAND entry: commands that one client proposed together.
 
-    ``first`` is the sequence number of the first command. The client has received the outcomes of
-    all commands below ``first_pending``. ``proposed_at`` is how many commands had been applied when
-    these were first proposed, and stays the same on a retry. ``sender`` is the id of the proposing
+    `first` is the sequence number of the first command. The client has received the outcomes of
+    all commands below `first_pending`. `proposed_at` is how many commands had been applied when
+    these were first proposed, and stays the same on a retry. `sender` is the id of the proposing
     member or person, or "" for a client that is not a member.
-    ``version`` is the number of the release that the commands were written for (``conversion``).
+    `version` is the number of the release that the commands were written for (`conversion`).
     """
 
     client: Name
@@ -75,9 +75,9 @@ class SessionCommands(Struct, frozen=True, array_like=True, omit_defaults=True, 
     sender: Name = ""
     version: Count = 0
     expired: tuple[Count, ...] = ()
-    """The ``call_later`` timers that fire. Only a leader's entry without commands has any."""
+    """The `call_later` timers that fire. Only a leader's entry without commands has any."""
     is_owner: bool = False
-    """See ``Context.is_owner``."""
+    """See `Context.is_owner`."""
 
     @property
     def sequences(self) -> range:
@@ -90,7 +90,7 @@ class ClientSession(Struct):
     first_pending: int = field(default=0, name="settled")
     outcomes: dict[int, Outcome] = {}
     last_command: int = field(default=0, name="heard")
-    """The value of ``Sessions.command_count`` after the client's latest command."""
+    """The value of `Sessions.command_count` after the client's latest command."""
     horizon: int = field(default=0, name="since")
     """The horizon when this session started. Older commands belong to an expired session."""
 
@@ -112,7 +112,7 @@ _decoder = MsgpackDecoder(SessionCommands)
 
 
 def encode_timer_entry(expired: Iterable[int] = ()) -> bytes:
-    """Encode an entry that only advances the time, and fires these ``call_later`` timers."""
+    """Encode an entry that only advances the time, and fires these `call_later` timers."""
     return _encode(SessionCommands("", 0, 0, (), expired=tuple(expired)))
 
 
@@ -140,7 +140,7 @@ class Sessions(Struct):
     command_count: int = field(default=0, name="commands")
     """How many commands were applied."""
     horizon: int = 0
-    """The ``last_command`` of the most recently expired session."""
+    """The `last_command` of the most recently expired session."""
     max_clients: int = MAX_CLIENTS
     result_bytes: int = 0
     """The size of all stored results."""
@@ -217,7 +217,7 @@ class Sessions(Struct):
                     self.result_bytes -= len(outcome.data)
 
     def _restart_large_sessions(self) -> None:
-        """Enforce ``MAX_OUTCOMES`` on the sessions with more than an equal share, oldest first.
+        """Enforce `MAX_OUTCOMES` on the sessions with more than an equal share, oldest first.
 
         Otherwise a client that never acknowledges its outcomes would slow down all later commands.
         To its client, a restarted session looks like one that has expired.

@@ -36,9 +36,9 @@ class Programs:
     """This member's own program, and the one that is active at this point in the log.
 
     Usually they are the same. While the log names an earlier release, a saved copy of that release
-    is active, and the state of ``own`` is only a migrated copy; see ``update_own``.
+    is active, and the state of `own` is only a migrated copy; see `update_own`.
 
-    The parameters and errors are those of ``StateMachine``.
+    The parameters and errors are those of `StateMachine`.
     """
 
     def __init__(
@@ -72,7 +72,7 @@ class Programs:
         """The release that the log named most recently, or None in a draft or without source."""
         self.is_lazy = is_lazy
         self.data_directory = ""
-        """See ``Advice.data_directory``."""
+        """See `Advice.data_directory`."""
 
     @property
     def readable(self) -> Program:
@@ -81,7 +81,7 @@ class Programs:
 
     @property
     def written_by(self) -> Release | None:
-        """The release whose form the data has: ``release``, unless its migration failed."""
+        """The release whose form the data has: `release`, unless its migration failed."""
         if self.release is None:
             return None
         return self.active.release or self.release
@@ -99,7 +99,7 @@ class Programs:
     # --- switching -----------------------------------------------------------------------------
 
     def switch_to(self, release: Release | None) -> None:
-        """Switch to this release, which takes over the state through its ``migrate``.
+        """Switch to this release, which takes over the state through its `migrate`.
 
         If that fails, the earlier code stays active, so that a later release can still take over.
 
@@ -124,9 +124,9 @@ class Programs:
         program.has_changed = True
 
     def update_own(self) -> None:
-        """Bring the state of ``own`` up to date, after an earlier release has applied entries.
+        """Bring the state of `own` up to date, after an earlier release has applied entries.
 
-        :raises UnsupportedVersion: ``migrate`` has failed
+        :raises UnsupportedVersion: `migrate` has failed
         """
         if self.active is not self.own and self.active.has_changed:
             self._migrate_to(self.own)
@@ -146,7 +146,7 @@ class Programs:
         self.active = program
 
     def copy_from(self, other: "Programs") -> None:
-        """Adopt the release and the data of ``other``, even if its state cannot be stored."""
+        """Adopt the release and the data of `other`, even if its state cannot be stored."""
         self.release = other.release
         self.active = self._program_of(other.active.release)
         self.active.take_over(other.active, other.active.version)
@@ -187,7 +187,7 @@ class Programs:
         """Decode commands that are in the form of the active release.
 
         All members run the same release, so they can all refuse a command that it lacks, for which
-        this returns ``UNREADABLE``.
+        this returns `UNREADABLE`.
 
         :raises UnsupportedVersion: a command is unreadable, and the cluster has no release
         """
@@ -201,11 +201,11 @@ class Programs:
         return [self.decode((data,))[0] for data in encoded]
 
     def decode_batch(self, batch: SessionCommands) -> list[Any]:
-        """Convert a batch's commands for the active release, and ``decode`` them."""
+        """Convert a batch's commands for the active release, and `decode` them."""
         return self.decode(self.active.convert(batch.commands, batch.version))
 
     def decode_timers(self, timers: Iterable[Timer]) -> list[Any]:
-        """Convert the commands of timers for the active release, and ``decode`` them."""
+        """Convert the commands of timers for the active release, and `decode` them."""
         return self.decode([self.active.command_of(timer) for timer in timers])
 
     def as_own(self, applied: Iterable[tuple[Any, Any]]) -> Iterator[tuple[Any, Any]]:

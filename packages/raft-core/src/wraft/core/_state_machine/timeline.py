@@ -1,4 +1,4 @@
-"""The log's clock and the timers of ``Context``, both part of the replicated state."""
+"""The log's clock and the timers of `Context`, both part of the replicated state."""
 
 from collections.abc import Iterable, Iterator, Mapping
 from heapq import heapify, heappop, heappush
@@ -27,10 +27,10 @@ class Timer(Struct, frozen=True, array_like=True, gc=False):
     when: float
     command: bytes
     is_duration: bool = False
-    """If True, ``when`` is the duration of a ``call_later``, and the timer is due only once an
+    """If True, `when` is the duration of a `call_later`, and the timer is due only once an
     entry names it."""
     version: Count = 0
-    """The number of the release that set it (``conversion``)."""
+    """The number of the release that set it (`conversion`)."""
 
 
 class Timeline(Struct, array_like=True, dict=True):
@@ -55,7 +55,7 @@ class Timeline(Struct, array_like=True, dict=True):
 
     @property
     def deadline(self) -> float:
-        """When the next ``call_at`` timer is due, or ``inf`` if there is none."""
+        """When the next `call_at` timer is due, or `inf` if there is none."""
         heap = self._heap
         while heap and heap[0][1] not in self.timers:
             heappop(heap)
@@ -88,7 +88,7 @@ class Timeline(Struct, array_like=True, dict=True):
         The caller may set timers while iterating. A new timer that is already due is included if it
         is later than the timer that set it. Otherwise it waits for the next call, so this one ends.
 
-        :param expired: ``call_later`` timers, which come last unless they have been cancelled
+        :param expired: `call_later` timers, which come last unless they have been cancelled
         """
         first_new, chained, latest = self.next_timer, 0, -inf
         waiting = []
@@ -114,4 +114,4 @@ class Contents(NamedTuple):
     state: Any
     timeline: Timeline
     metadata: Mapping[str, bytes] = {}
-    """See ``Admin.metadata``. A host may list the people there whose ids a State stores."""
+    """See `Admin.metadata`. A host may list the people there whose ids a State stores."""

@@ -1,15 +1,15 @@
 """Copies, compares, hashes and stores the annotated values that a State consists of.
 
-This is the toolbox of ``_commands``, ``_protection``, ``_release`` and ``_state_machine``, which
+This is the toolbox of `_commands`, `_protection`, `_release` and `_state_machine`, which
 import its modules directly. It knows neither commands nor the log. The rest of the core needs only
 the names below.
 
-- ``annotations`` and ``structure`` walk a type and a value.
-- ``equality`` defines when two values are equal, and ``digest`` is the matching hash.
-- ``copying`` and ``repair`` make an equal value, either anew or in place.
-- ``serializer`` saves a State. ``coercions`` and ``exact_types`` check that a value survives
-  encoding, ``schema`` that stored data still fits its type, and ``unstorable`` handles the rest.
-- ``cycles`` and ``isolation`` keep the outcome independent of the stack and the calling task.
+- `annotations` and `structure` walk a type and a value.
+- `equality` defines when two values are equal, and `digest` is the matching hash.
+- `copying` and `repair` make an equal value, either anew or in place.
+- `serializer` saves a State. `coercions` and `exact_types` check that a value survives
+  encoding, `schema` that stored data still fits its type, and `unstorable` handles the rest.
+- `cycles` and `isolation` keep the outcome independent of the stack and the calling task.
 """
 
 from wraft.core._values.copying import copy_result

@@ -21,10 +21,10 @@ HasFields: TypeAlias = (
 
 @cache
 def type_or_any(kind: Any) -> inspect.Type:
-    """Like ``type_info``, but treat an annotation that msgspec does not support as ``Any``."""
+    """Like `type_info`, but treat an annotation that msgspec does not support as `Any`."""
     try:
         return type_info(kind)
-    except (TypeError, NameError):  # A State with its own ``snapshot`` may have any annotations.
+    except (TypeError, NameError):  # A State with its own `snapshot` may have any annotations.
         return inspect.AnyType()
 
 
@@ -72,7 +72,7 @@ def members_of(kind: inspect.Type) -> list[inspect.Type]:
 
 
 def may_be_unset(field: inspect.Field) -> bool:
-    """``inspect`` reports the default ``UNSET``, which is never stored, as no default."""
+    """`inspect` reports the default `UNSET`, which is never stored, as no default."""
     return field.default is field.default_factory is msgspec.NODEFAULT
 
 

@@ -1,7 +1,7 @@
 """Decides which conversions a value may undergo when it is encoded and decoded.
 
-Arguments, results and snapshots are compared with their decoded copies (``equality``), unless they
-have ``exact_types``. These rules are the exceptions that such a comparison allows.
+Arguments, results and snapshots are compared with their decoded copies (`equality`), unless they
+have `exact_types`. These rules are the exceptions that such a comparison allows.
 """
 
 from collections import OrderedDict
@@ -52,7 +52,7 @@ def is_harmless(kind: type, other: type) -> bool:
 
 @cache
 def is_flat(kind: Any, *, frozen: bool = False) -> bool:
-    """Whether a type has only Structs and simple values, for which ``==`` tells the whole truth."""
+    """Whether a type has only Structs and simple values, for which `==` tells the whole truth."""
     return all(
         _is_plain_struct(get_origin(part.cls) or part.cls, frozen=frozen)
         if isinstance(part, inspect.StructType)

@@ -17,7 +17,7 @@ from typing import Any, Final, TypeVar, cast
 
 from msgspec import Struct
 
-from wraft.core._pace import long_step
+from wraft.core._progress_meter import long_step
 from wraft.core._values.cycles import encode
 from wraft.core._values.structure import (
     SIMPLE,
@@ -39,7 +39,7 @@ _LONG: Final = 100_000
 
 
 def copy_of(value: T, on_progress: Callable[[], None] = lambda: None) -> T:
-    """Return a deep copy, which for ordinary data is up to 30 times as fast as ``deepcopy``.
+    """Return a deep copy, which for ordinary data is up to 30 times as fast as `deepcopy`.
 
     As in a snapshot, an object that occurs twice becomes two. Parts that Python cannot copy, such
     as locks and generators, are shared.
@@ -55,7 +55,7 @@ def copy_of(value: T, on_progress: Callable[[], None] = lambda: None) -> T:
 
 
 def copy_result(result: T) -> T:
-    """Like ``copy_of``, but also evaluate a generator or a similar lazy view of a State."""
+    """Like `copy_of`, but also evaluate a generator or a similar lazy view of a State."""
     if type(result) not in SIMPLE and isinstance(result, Iterator):
         return cast("T", iter(copy_of(list(result))))
     return copy_of(result)
@@ -78,7 +78,7 @@ def shallow_copier(kind: Any) -> Callable[[Any], Any]:
     return kind.__copy__ if issubclass(kind, Struct) else _copy_instance
 
 
-def paced(items: Collection[T], on_progress: Callable[[], None]) -> Iterator[T]:
+def metered(items: Collection[T], on_progress: Callable[[], None]) -> Iterator[T]:
     """Iterate with progress reports, even if a single call of C code consumes all items."""
     rest = iter(items)
 
@@ -91,7 +91,7 @@ def paced(items: Collection[T], on_progress: Callable[[], None]) -> Iterator[T]:
 
 
 def _copy_each(items: list[Any], on_progress: Callable[[], None]) -> list[Any]:
-    """Return copies, or ``items`` itself if they are all immutable."""
+    """Return copies, or `items` itself if they are all immutable."""
     kinds = set(map(type, items))
     if kinds <= SIMPLE or all(map(is_atomic, kinds)):
         return items
@@ -122,7 +122,7 @@ def _copy_parts(
         copies += _copy_each(items, on_progress)
         if len(items) == _SLICE:
             on_progress()
-    return paced(copies, on_progress)
+    return metered(copies, on_progress)
 
 
 def _copy_columns(kind: Any, items: list[Any], on_progress: Callable[[], None]) -> list[Any]:

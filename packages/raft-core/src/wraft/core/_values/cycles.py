@@ -1,8 +1,8 @@
 """Keeps a value that contains itself, such as a child that knows its parent, from crashing a page.
 
-CPython raises ``RecursionError`` when C code recurses too deeply. Pyodide overflows JavaScript's
+CPython raises `RecursionError` when C code recurses too deeply. Pyodide overflows JavaScript's
 stack first, which no Python code survives. So there a user's value is searched before it is
-encoded. For the same reason, recursive functions use comprehensions instead of ``map``.
+encoded. For the same reason, recursive functions use comprehensions instead of `map`.
 """
 
 import gc
@@ -20,13 +20,16 @@ _USUAL_DEPTH: Final = 12
 
 
 def require_acyclic(value: object) -> None:
-    """:raises RecursionError: under Pyodide, the value contains itself or is extremely deep"""
+    """Check that a value can be encoded without overflowing the stack.
+
+    :raises RecursionError: under Pyodide, the value contains itself or is extremely deep
+    """
     if _IN_PYODIDE and not _is_shallow(value):
         _search(value, set())
 
 
 def encode(value: object) -> bytes:
-    """Like ``msgspec.msgpack.encode``, but a cycle raises ``RecursionError`` on every platform."""
+    """Like `msgspec.msgpack.encode`, but a cycle raises `RecursionError` on every platform."""
     if _IN_PYODIDE and type(value) not in (str, int, bool):
         require_acyclic(value)
     return msgpack.encode(value)

@@ -1,7 +1,7 @@
 """The digest of a State: a hash that equal States share, across processes and Python versions.
 
 Snapshot bytes would not do, because a set is ordered by its hashes. The digest therefore hashes the
-canonical encoding (``equality``). It does so field by field, so that two releases can compare the
+canonical encoding (`equality`). It does so field by field, so that two releases can compare the
 fields that they have in common.
 """
 
@@ -15,14 +15,14 @@ from zlib import crc32
 
 from msgspec import Struct, inspect
 
-from wraft.core._pace import Pace
+from wraft.core._progress_meter import ProgressMeter
 from wraft.core._values.annotations import child_types, type_or_any, types_in
 from wraft.core._values.equality import encode_canonical
 from wraft.core.interfaces import ComparedState, SnapshotState
 
 DIGEST_BYTES: Final = 16
 
-_UNPACED: Final = Pace()
+_UNMETERED: Final = ProgressMeter()
 _ENCODE_ERRORS: Final = (TypeError, ValueError, OverflowError)
 _MAX_PATH: Final = 8
 """Deeper values are not split into fields, or a tree would need a column for each node."""
@@ -32,23 +32,23 @@ class Digest(Struct, frozen=True):
     """A hash of a state."""
 
     value: bytes
-    """A hash of ``parts`` without their names, so a new command does not look like corruption."""
+    """A hash of `parts` without their names, so a new command does not look like corruption."""
     size: int
     """How many bytes were hashed."""
     parts: dict[str, bytes]
     """A hash of each field, including those inside lists and dicts. Two programs can compare the
     parts that they share, whatever their fields. Each name starts with the State's field."""
     has_state: bool
-    """If False, the digest covers only the timers and counters (``is_compared``)."""
+    """If False, the digest covers only the timers and counters (`is_compared`)."""
     failed_count: int
-    """How many commands have failed. Not included in ``value``."""
+    """How many commands have failed. Not included in `value`."""
 
     def recorded_parts(self) -> dict[int, bytes]:
-        """Return ``parts`` keyed by checksums of their names, which can be long."""
+        """Return `parts` keyed by checksums of their names, which can be long."""
         return {crc32(name.encode()): value for name, value in self.parts.items()}
 
     def differences(self, recorded: dict[int, bytes], failed_count: int) -> list[str]:
-        """Name the fields that differ from the ``recorded_parts`` of any version of the program."""
+        """Name the fields that differ from the `recorded_parts` of any version of the program."""
         shared = {name: old for name in self.parts if (old := recorded.get(crc32(name.encode())))}
         differing = {name.split()[0] for name in shared if shared[name] != self.parts[name]}
         # Only a fallback, because a command may stop failing and still leave the same state.
@@ -59,7 +59,7 @@ class Digest(Struct, frozen=True):
 
 
 def is_compared(state: object) -> bool:
-    """Whether this State has a digest. A custom ``snapshot`` may serialize in any order."""
+    """Whether this State has a digest. A custom `snapshot` may serialize in any order."""
     return isinstance(state, ComparedState) or not isinstance(state, SnapshotState)
 
 
@@ -71,9 +71,9 @@ def digest_of(
     extra: object = None,
     timers: Sequence[object] = (),
     failed_count: int = 0,
-    pace: Pace = _UNPACED,
+    meter: ProgressMeter = _UNMETERED,
 ) -> Digest:
-    """Return the digest of a State. Exceptions from ``compared`` and msgspec propagate.
+    """Return the digest of a State. Exceptions from `compared` and msgspec propagate.
 
     :param version: the number of its release
     :param commands: the type of its commands
@@ -88,27 +88,27 @@ def digest_of(
     if isinstance(state, ComparedState):
         columns[f"compared() {version} {_layout(kind)}"] = [state.compared()]
     elif is_compared(state):
-        of_fields = _columns([state], type_or_any(kind), pace)
+        of_fields = _columns([state], type_or_any(kind), meter)
     parts, size = {}, 0
     for name, items in chain(columns.items(), of_fields):
         try:
-            data = encode_canonical(items, pace)
+            data = encode_canonical(items, meter)
         except _ENCODE_ERRORS:
             if isinstance(state, ComparedState):
                 raise
             continue  # One value that cannot be stored must not exempt all other fields.
         parts[name] = _hash(data)
         size += len(data)
-        pace.add_bytes(data)
+        meter.add_bytes(data)
     value = _hash(b"".join(parts[name] for name in sorted(parts)))
     return Digest(value, size, parts, is_compared(state), failed_count)
 
 
 def _columns(
-    items: Sequence[Any], kind: inspect.Type, pace: Pace, *path: str
+    items: Sequence[Any], kind: inspect.Type, meter: ProgressMeter, *path: str
 ) -> Iterator[tuple[str, Sequence[Any]]]:
     """Split values of one type by their fields. A column's name has its path and its type."""
-    pace.add(len(items))
+    meter.add(len(items))
     expected = _split_classes(kind)
     may_split = len(path) < _MAX_PATH and (expected or isinstance(kind, inspect.UnionType))
     classes = set(map(type, items)) if may_split else set()
@@ -116,32 +116,34 @@ def _columns(
     if isinstance(kind, inspect.StructType | inspect.DataclassType) and fits:
         for field in kind.fields:
             column = list(map(attrgetter(field.name), items))
-            yield from _columns(column, field.type, pace, *path, field.encode_name)
+            yield from _columns(column, field.type, meter, *path, field.encode_name)
     elif isinstance(kind, inspect.DictType) and fits:
         yield " ".join((*path, "{keys}", _describe(kind.key_type))), list(map(list, items))
         values = [value for item in items for value in item.values()]
-        yield from _columns(values, kind.value_type, pace, *path, "{values}")
+        yield from _columns(values, kind.value_type, meter, *path, "{values}")
     elif isinstance(kind, inspect.ListType | inspect.VarTupleType) and fits:
         yield " ".join((*path, "[lengths]")), list(map(len, items))
         yield from _columns(
-            list(chain.from_iterable(items)), kind.item_type, pace, *path, "[items]"
+            list(chain.from_iterable(items)), kind.item_type, meter, *path, "[items]"
         )
     elif isinstance(kind, inspect.UnionType) and classes and any(map(_split_classes, kind.types)):
-        # If the union's types change, ``migrate`` may move values between them, so don't compare.
+        # If the union's types change, `migrate` may move values between them, so don't compare.
         path = (*path, _kinds(kind))
         members = {cls: _kinds(member) for member in kind.types for cls in _split_classes(member)}
         names = {kind: next(filter(None, map(members.get, kind.__mro__)), "") for kind in classes}
         yield " ".join((*path, "(members)")), [names[type(item)] for item in items]
         yield " ".join((*path, _describe(kind))), [item for item in items if not names[type(item)]]
-        for name, member in sorted({_kinds(alternative): alternative for alternative in kind.types}.items()):
+        for name, member in sorted(
+            {_kinds(alternative): alternative for alternative in kind.types}.items()
+        ):
             column = [item for item in items if names[type(item)] == name]
-            yield from _columns(column, member, pace, *path, name)
+            yield from _columns(column, member, meter, *path, name)
     elif items:
         yield " ".join((*path, _describe(kind))), items
 
 
 def _split_classes(kind: inspect.Type) -> tuple[type, ...]:
-    """Return the classes of the values of this type, if ``_columns`` splits them."""
+    """Return the classes of the values of this type, if `_columns` splits them."""
     match kind:
         case inspect.StructType() | inspect.DataclassType():
             return (get_origin(kind.cls) or kind.cls,)
@@ -160,7 +162,7 @@ def _layout(kind: Any) -> str:
 
 
 def _describe(kind: inspect.Type) -> str:
-    """Describe a type and its classes by structure, because a module may be named ``__main__``."""
+    """Describe a type and its classes by structure, because a module may be named `__main__`."""
     classes = {
         " ".join(f"{field.encode_name}:{_kinds(field.type)}" for field in node.fields)
         + f" {_kinds(node)}"

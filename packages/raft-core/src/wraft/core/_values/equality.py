@@ -1,12 +1,12 @@
 """Defines when two States, or two of their values, are equal.
 
-Values are *equal* if they have the same class and equal parts (``structure``). This is stricter
-than ``==``, because a command can tell 1 from True, and can see the order of a dict, the offset of
+Values are *equal* if they have the same class and equal parts (`structure`). This is stricter
+than `==`, because a command can tell 1 from True, and can see the order of a dict, the offset of
 a datetime, the trailing zeros of a Decimal and attributes that are not fields. The order of a set
 does not count, all NaNs are equal, and functions are not compared.
 
-``find_difference`` implements this definition. ``encode_canonical`` is the matching hash input,
-for values that are in different processes (``digest``): equal values have the same canonical bytes.
+`find_difference` implements this definition. `encode_canonical` is the matching hash input,
+for values that are in different processes (`digest`): equal values have the same canonical bytes.
 As with any hash, so do some unequal ones, such as 1 and 1.0.
 """
 
@@ -29,7 +29,7 @@ from msgspec import Struct
 from msgspec.msgpack import Ext
 from msgspec.structs import astuple
 
-from wraft.core._pace import Pace
+from wraft.core._progress_meter import ProgressMeter
 from wraft.core._values.cycles import encode
 from wraft.core._values.isolation import isolated
 from wraft.core._values.structure import (
@@ -46,7 +46,7 @@ from wraft.core.interfaces import ComparedState, SnapshotState
 PARSED: Final = (Enum, Decimal)
 """The classes that decoding can make of a str or an int."""
 
-_UNPACED: Final = Pace()
+_UNMETERED: Final = ProgressMeter()
 _MISSING: Final = object()
 
 _repr: Final = Repr()
@@ -66,7 +66,7 @@ class Difference(NamedTuple):
 def state_difference(one: Any, other: Any) -> str | None:
     """Return the first difference between two States in words, or None.
 
-    A State with its own ``snapshot`` may hold caches that it does not save, so equal snapshots
+    A State with its own `snapshot` may hold caches that it does not save, so equal snapshots
     suffice. Unequal ones prove nothing, because they may list a set in any order.
     """
     kind = type(one)
@@ -77,32 +77,34 @@ def state_difference(one: Any, other: Any) -> str | None:
     return difference(one, other, kind.__name__)
 
 
-def differing_fields(state: Any, original: Any, pace: Pace = _UNPACED) -> list[str]:
+def differing_fields(state: Any, original: Any, meter: ProgressMeter = _UNMETERED) -> list[str]:
     """Return the names of the fields in which two States of one class differ."""
     return [
         name
         for name in field_names(type(state))
-        if _has_changed(getattr(original, name, ...), getattr(state, name, ...), pace)
+        if _has_changed(getattr(original, name, ...), getattr(state, name, ...), meter)
     ]
 
 
-def _has_changed(original: object, value: object, pace: Pace) -> bool:
+def _has_changed(original: object, value: object, meter: ProgressMeter) -> bool:
     """Compare only if the encodings differ, as those of equal sets can. Encoding is much faster."""
     with suppress(Exception):  # A value may not be encodable.
         data = encode(original)
-        pace.add_bytes(data)
+        meter.add_bytes(data)
         if data == encode(value):
             return False
     try:
-        return find_difference(original, value, "", pace=pace) is not None
+        return find_difference(original, value, "", meter=meter) is not None
     except Exception:  # noqa: BLE001 - the user's values, such as one whose field was deleted
         return True
 
 
-def compare_alike(one: ComparedState, other: ComparedState, pace: Pace = _UNPACED) -> bool:
-    """Whether two States that define ``compared`` would have the same digest."""
+def compare_alike(
+    one: ComparedState, other: ComparedState, meter: ProgressMeter = _UNMETERED
+) -> bool:
+    """Whether two States that define `compared` would have the same digest."""
     ours, theirs = (isolated(type(state), state.compared)() for state in (one, other))
-    return encode_canonical(ours, pace) == encode_canonical(theirs, pace)
+    return encode_canonical(ours, meter) == encode_canonical(theirs, meter)
 
 
 def difference(one: Any, other: Any, name: str) -> str | None:
@@ -118,7 +120,7 @@ def find_difference(
     allows: Callable[[type, type], bool] | None = None,
     *,
     unshared: bool = False,
-    pace: Pace = _UNPACED,
+    meter: ProgressMeter = _UNMETERED,
 ) -> Difference | None:
     """Return the first difference, or None.
 
@@ -127,7 +129,7 @@ def find_difference(
 
     :param name: what to call the values
     :param allows: whether a value may change from one type to another
-    :param unshared: also report a mutable object that occurs twice in ``one``
+    :param unshared: also report a mutable object that occurs twice in `one`
     """
     todo = [_Column([one], [other], lambda _: name)]
     seen: set[int] = set()  # The mutable objects in `one`, to notice any that occur twice.
@@ -137,7 +139,7 @@ def find_difference(
         column = todo.pop()
         if not column.ones:
             continue
-        pace.add(len(column.ones))
+        meter.add(len(column.ones))
         kinds, other_kinds = set(map(type, column.ones)), set(map(type, column.others))
         if len(kinds) > 1 or len(other_kinds) > 1:
             todo += _split(column, is_simple=kinds <= SIMPLE)
@@ -153,11 +155,11 @@ def find_difference(
             if unshared:
                 return _stored_twice(column.ones[place], visited)
             column = _without_repeats(column, compared)
-        for part in _compare(column, kind, other_kind, pace):
+        for part in _compare(column, kind, other_kind, meter):
             if isinstance(part, Difference):
                 return part
             todo.append(part)
-            pace.add(len(part.ones))
+            meter.add(len(part.ones))
     return None
 
 
@@ -169,7 +171,7 @@ class _Column(NamedTuple):
     name: Callable[[int], str]
     """Returns the path of the value at an index."""
     hook: type | None = None
-    """The nearest enclosing class with a ``__post_init__``."""
+    """The nearest enclosing class with a `__post_init__`."""
 
     def select(self, places: list[int]) -> "_Column":
         ones = [self.ones[place] for place in places]
@@ -183,7 +185,7 @@ class _Column(NamedTuple):
         return _Column(ones, others, lambda place: f"{self.name(place)}.{name}", hook)
 
     def items(self, ones: Iterable[Any], others: Iterable[Any], label: str) -> "_Column":
-        """Return a column of these collections' parts. ``label`` gets the path and the key."""
+        """Return a column of these collections' parts. `label` gets the path and the key."""
 
         def name(place: int) -> str:
             ends = list(accumulate(map(len, self.ones), initial=0))
@@ -245,7 +247,7 @@ def _stored_twice(value: object, columns: list[_Column]) -> Difference:
 
 
 def _find_seen(values: list[Any], seen: set[int]) -> int | None:
-    """Add the values to ``seen``, and return the place of one that had been seen before."""
+    """Add the values to `seen`, and return the place of one that had been seen before."""
     ids = set(map(id, values))
     repeated = ids & seen
     if len(ids) < len(values):
@@ -257,7 +259,7 @@ def _find_seen(values: list[Any], seen: set[int]) -> int | None:
 
 
 def _without_repeats(column: _Column, compared: set[tuple[int, int]]) -> _Column:
-    """Keep only the pairs that are new to ``compared``, so that a cycle ends."""
+    """Keep only the pairs that are new to `compared`, so that a cycle ends."""
     places = []
     for place, pair in enumerate(zip(map(id, column.ones), map(id, column.others), strict=True)):
         if pair not in compared:
@@ -267,7 +269,7 @@ def _without_repeats(column: _Column, compared: set[tuple[int, int]]) -> _Column
 
 
 def _compare(
-    column: _Column, kind: type, other_kind: type, pace: Pace
+    column: _Column, kind: type, other_kind: type, meter: ProgressMeter
 ) -> Iterator[_Column | Difference]:
     """Yield the differences between values of these types, and the columns of their parts."""
     if not column.ones:
@@ -277,7 +279,7 @@ def _compare(
     if has_fields(kind) or is_ordinary_class(kind):
         yield from _compare_attributes(column, field_names(kind) if has_fields(kind) else ())
     elif issubclass(kind, COLLECTIONS):
-        yield from _compare_items(column, kind, other_kind, pace)
+        yield from _compare_items(column, kind, other_kind, meter)
     elif not (kind in (str, int) and issubclass(other_kind, PARSED)):
         yield from _compare_scalars(column, kind)
 
@@ -296,7 +298,7 @@ def _compare_attributes(column: _Column, names: tuple[str, ...]) -> Iterator[_Co
 
 
 def _compare_items(
-    column: _Column, kind: type, other_kind: type, pace: Pace
+    column: _Column, kind: type, other_kind: type, meter: ProgressMeter
 ) -> Iterator[_Column | Difference]:
     ones, others = column.ones, column.others
     if list(map(len, ones)) != list(map(len, others)):
@@ -313,7 +315,7 @@ def _compare_items(
             items, other_items = _pair_items(own, other)
             ours += items
             theirs += other_items
-            pace.add(len(items) + 1)
+            meter.add(len(items) + 1)
         yield column.items(ours, theirs, "an item of {}")
     else:
         yield column.items(chain.from_iterable(ones), chain.from_iterable(others), "{}[{}]")
@@ -373,40 +375,42 @@ _NAN: Final = Ext(1, b"")
 _UNSET: Final = Ext(2, b"")
 
 
-def encode_canonical(value: object, pace: Pace = _UNPACED) -> bytes:
+def encode_canonical(value: object, meter: ProgressMeter = _UNMETERED) -> bytes:
     """Encode a value so that equal values have equal bytes, in every process and Python version.
 
-    Sets are sorted. Whole floats become ints, because the item 0 of a ``set[float]`` is restored
+    Sets are sorted. Whole floats become ints, because the item 0 of a `set[float]` is restored
     as 0.0, and all NaNs become one, because CPUs produce different ones. Members store digests of
     these bytes, so a change to them is a change of format.
     """
-    return _encode(_canonical(value, pace))
+    return _encode(_canonical(value, meter))
 
 
-def _canonical(value: Any, pace: Pace) -> object:  # noqa: PLR0911 - one for each kind of value
-    """Return a value that ``_encode`` turns into the same bytes for all equal inputs."""
+def _canonical(value: Any, meter: ProgressMeter) -> object:  # noqa: PLR0911 - one for each kind of value
+    """Return a value that `_encode` turns into the same bytes for all equal inputs."""
     if type(value) in _EXACT:
         return value
     if isinstance(value, float):
         if value.is_integer() and abs(value) < 2**63:
             return int(value)
         return value if value == value else _NAN  # noqa: PLR0124 - only NaN is not
-    pace.add()
+    meter.add()
     if isinstance(value, Struct):
-        return value.__struct_config__.tag, [_canonical(item, pace) for item in astuple(value)]
+        return value.__struct_config__.tag, [_canonical(item, meter) for item in astuple(value)]
     if isinstance(value, (list, tuple)):
-        return _each(value, pace)
+        return _each(value, meter)
     if isinstance(value, dict):
-        return _each(list(value), pace), _each(list(value.values()), pace)
+        return _each(list(value), meter), _each(list(value.values()), meter)
     if isinstance(value, (set, frozenset)):
         is_exact = _EXACT.issuperset(map(type, value))
-        return sorted(map(_encode, value if is_exact else [_canonical(item, pace) for item in value]))
+        return sorted(
+            map(_encode, value if is_exact else [_canonical(item, meter) for item in value])
+        )
     if has_fields(type(value)):
-        return _each([getattr(value, name) for name in field_names(type(value))], pace)
+        return _each([getattr(value, name) for name in field_names(type(value))], meter)
     return _UNSET if value is msgspec.UNSET else value
 
 
-def _each(items: Sequence[Any], pace: Pace) -> object:
+def _each(items: Sequence[Any], meter: ProgressMeter) -> object:
     """Process values of one class together, which avoids most work in Python."""
     kinds = set(map(type, items))
     if kinds <= _EXACT:
@@ -418,9 +422,9 @@ def _each(items: Sequence[Any], pace: Pace) -> object:
     if len(kinds) == 1 and _is_exact_enum(*kinds):
         return items
     if len(kinds) == 1 and isinstance(first := items[0], Struct):
-        columns = [_each(list(column), pace) for column in columns_of(type(first), items)]
+        columns = [_each(list(column), meter) for column in columns_of(type(first), items)]
         return {"tag": first.__struct_config__.tag, "count": len(items), "columns": columns}
-    return [_canonical(item, pace) for item in items]
+    return [_canonical(item, meter) for item in items]
 
 
 @cache

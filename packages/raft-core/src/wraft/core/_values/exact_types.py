@@ -1,9 +1,9 @@
 """Recognizes *plain* values, which survive encoding without being decoded and compared.
 
 A value is plain if each of its parts has exactly the type of its annotation. The slower round trip
-(``equality``) decides all other cases and explains each failure, so a check here may doubt a good
+(`equality`) decides all other cases and explains each failure, so a check here may doubt a good
 value, but must never accept a bad one. It follows the annotation instead of the value, so that each
-check can be prepared once, and then run on a column of values (``structure``).
+check can be prepared once, and then run on a column of values (`structure`).
 """
 
 import re
@@ -23,13 +23,13 @@ from uuid import UUID
 
 from msgspec import Struct, UnsetType, inspect
 
-from wraft.core._pace import Pace
+from wraft.core._progress_meter import ProgressMeter
 from wraft.core._values.annotations import HasFields, is_array, may_be_unset, members_of
 from wraft.core._values.structure import HELD_ONCE, SIMPLE, is_mutable, of_class
 from wraft.core._wire.decoding import type_info
 
 _MAX_DEPTH: Final = 100
-"""Far below ``MAX_NESTING``, so a plain value is neither too deep nor cyclic."""
+"""Far below `MAX_NESTING`, so a plain value is neither too deep nor cyclic."""
 _MAX_EXACT_FLOAT: Final = 2**53
 _BATCH: Final = 1000
 """A column of this length stays in the processor's cache while each of its fields is checked."""
@@ -71,16 +71,16 @@ class _NotPlain(Exception):
     """Ends a check. So do the errors for a missing class, key or attribute, or a wrong length."""
 
 
-_DOUBTS: Final = (_NotPlain, KeyError, AttributeError, ValueError, RecursionError)
+_CHECK_ERRORS: Final = (_NotPlain, KeyError, AttributeError, ValueError, RecursionError)
 
 
 class _Walk:
     """What the check of a whole State keeps track of."""
 
-    __slots__ = ("hooked", "may_repeat", "pace", "seen")
+    __slots__ = ("hooked", "may_repeat", "meter", "seen")
 
-    def __init__(self, pace: Pace) -> None:
-        self.pace = pace
+    def __init__(self, meter: ProgressMeter) -> None:
+        self.meter = meter
         self.seen: set[int] = set()
         self.may_repeat = False
         """Whether one reference may be followed twice, as that from a shared tuple to a list."""
@@ -113,20 +113,20 @@ def is_plain(value: object, kind: Any) -> bool:
     try:
         if check := shape[type(value)]:
             check([value], None, 0)
-    except _DOUBTS:
+    except _CHECK_ERRORS:
         return False
     return True
 
 
-def doubtful_parts(state: Any, pace: Pace) -> list[tuple[Any, list[object]]] | None:
+def doubtful_parts(state: Any, meter: ProgressMeter) -> list[tuple[Any, list[object]]] | None:
     """Return the objects that still need a round trip, in batches with their annotation.
 
     Return None if the whole State needs one: it is not plain, or holds a mutable object twice.
     """
-    shape, walk = _shape_of(state.__class__), _Walk(pace)
+    shape, walk = _shape_of(state.__class__), _Walk(meter)
     try:
         _check_column([state], shape, walk, 0)
-    except _DOUBTS:
+    except _CHECK_ERRORS:
         return None
     return walk.hooked
 
@@ -178,7 +178,10 @@ class _Shapes:
         kind: Any = get_origin(node.cls) or node.cls
         fields = {field.name: self.of(field.type) for field in node.fields}
         if isinstance(node, inspect.TypedDictType):
-            yield dict, _check_typed_dict(fields, {field.name for field in node.fields if field.required})
+            yield (
+                dict,
+                _check_typed_dict(fields, {field.name for field in node.fields if field.required}),
+            )
             return
         if is_mutable(kind) and kind.__hash__ not in (None, object.__hash__, Struct.__hash__):
             return  # Two items of a set may have become equal.
@@ -201,7 +204,10 @@ def _has_hooks(kind: Any, node: HasFields) -> bool:
     if is_array(node) and kind.__struct_config__.omit_defaults:
         return True
     attributes = (type(getattr_static(kind, field.name, None)) for field in node.fields)
-    return any(hasattr(attribute, "__get__") and attribute is not MemberDescriptorType for attribute in attributes)
+    return any(
+        hasattr(attribute, "__get__") and attribute is not MemberDescriptorType
+        for attribute in attributes
+    )
 
 
 def _scalar_checks(node: inspect.Type) -> Iterator[tuple[type, _Check | None]]:
@@ -211,11 +217,17 @@ def _scalar_checks(node: inspect.Type) -> Iterator[tuple[type, _Check | None]]:
         yield datetime if isinstance(node, inspect.DateTimeType) else time, _check_zone
     elif isinstance(node, inspect.LiteralType):
         for kind in set(map(type, node.values)):
-            yield kind, _check_that({value for value in node.values if type(value) is kind}.__contains__)
+            yield (
+                kind,
+                _check_that({value for value in node.values if type(value) is kind}.__contains__),
+            )
     elif isinstance(node, inspect.EnumType):
         # Otherwise it can have values that are not among its members, as a Flag does.
         is_closed = getattr_static(node.cls, "_missing_") is getattr_static(Enum, "_missing_")
-        yield node.cls, None if is_closed else _check_that(lambda member: node.cls(member.value) is member)
+        yield (
+            node.cls,
+            None if is_closed else _check_that(lambda member: node.cls(member.value) is member),
+        )
 
 
 def _check_column(values: Iterable[object], shape: _Shape, walk: _Walk | None, depth: int) -> None:
@@ -228,7 +240,7 @@ def _check_column(values: Iterable[object], shape: _Shape, walk: _Walk | None, d
             if check := shape[kind]:
                 check(batch if len(kinds) == 1 else of_class(kind, batch), walk, depth + 1)
         if walk:
-            walk.pace.add(len(batch))
+            walk.meter.add(len(batch))
 
 
 def _doubt(_values: list[object], _walk: _Walk | None, _depth: int) -> None:

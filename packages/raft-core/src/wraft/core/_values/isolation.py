@@ -1,7 +1,7 @@
 """Runs a State's code with its own context variables, so that it is the same on every member.
 
 Otherwise a command would inherit those of whichever task woke the member, and with them the
-precision and rounding of ``decimal``.
+precision and rounding of `decimal`.
 """
 
 import decimal
@@ -41,7 +41,7 @@ def isolated(kind: type, function: Callable[..., T]) -> Callable[..., T]:
 
 @cache
 def may_ignore_decimal_settings(kind: type, commands: Any) -> bool:
-    """Whether a State computes with ``Decimal``, but does not declare ``decimal_context``."""
+    """Whether a State computes with `Decimal`, but does not declare `decimal_context`."""
     if hasattr(kind, "decimal_context"):
         return False
     modules = filter(None, (sys.modules.get(base.__module__) for base in kind.__mro__))
@@ -52,7 +52,10 @@ def may_ignore_decimal_settings(kind: type, commands: Any) -> bool:
 
 
 def check_decimal_settings(kind: type, *contexts: decimal.Context) -> None:
-    """:raises InvalidState: the current context, or one of these, has settings of its own"""
+    """Check that decimal arithmetic gives the same results as on other members.
+
+    :raises InvalidState: the current context, or one of these, has settings of its own
+    """
     for context in decimal.getcontext(), decimal.DefaultContext, *contexts:
         if _settings(context) != _settings(_STANDARD):
             raise InvalidState(

@@ -1,7 +1,7 @@
 """Makes a State equal to a copy of it again, by replacing only the parts that differ.
 
-Whether a part can be kept is a stricter question than whether it is equal (``equality``): after
-``self.done = self.todo``, two empty lists are still equal, but have become one. So a mutable object
+Whether a part can be kept is a stricter question than whether it is equal (`equality`): after
+`self.done = self.todo`, two empty lists are still equal, but have become one. So a mutable object
 is kept only if nothing but its parent refers to it. That also makes it safe to repair in place,
 since it cannot be a global or part of a cycle. The answer may be "no" whenever that is faster,
 because it only decides how much is copied, and so all members get the same result.
@@ -23,8 +23,8 @@ from types import UnionType
 from typing import Any, Final, Union, get_args, get_origin, get_type_hints
 from uuid import UUID
 
-from wraft.core._pace import Pace, long_step
-from wraft.core._values.copying import copy_of, paced, shallow_copier
+from wraft.core._progress_meter import ProgressMeter, long_step
+from wraft.core._values.copying import copy_of, metered, shallow_copier
 from wraft.core._values.cycles import encode
 from wraft.core._values.structure import (
     HELD_ONCE,
@@ -61,26 +61,26 @@ def repair(
     on_progress: Callable[[], None],
     on_shared: Callable[[], None] = lambda: None,
 ) -> None:
-    """Make the fields of ``target`` equal to those of ``source``, sharing nothing mutable.
+    """Make the fields of `target` equal to those of `source`, sharing nothing mutable.
 
-    :param on_shared: called before ``source`` is separated from the objects that it shares
+    :param on_shared: called before `source` is separated from the objects that it shares
     """
-    with long_step(on_progress) as pace:
+    with long_step(on_progress) as meter:
         with suppress(_SharedInSource, RecursionError):
-            _Repair(pace, on_progress).repair_fields(target, source, 0)
+            _Repair(meter, on_progress).repair_fields(target, source, 0)
             return
         on_shared()
-        copy_graph(target, source, pace)
+        copy_graph(target, source, meter)
         # If the other reference came from outside, the next repair can be fast again.
-        copy_graph(source, target, pace)
+        copy_graph(source, target, meter)
 
 
 class _Repair:
-    """One repair. ``one`` is always a part of the target, and ``other`` a part of the source."""
+    """One repair. `one` is always a part of the target, and `other` a part of the source."""
 
-    def __init__(self, pace: Pace, on_progress: Callable[[], None]) -> None:
+    def __init__(self, meter: ProgressMeter, on_progress: Callable[[], None]) -> None:
         self._on_progress = on_progress
-        self._pace = pace
+        self._meter = meter
 
     def repair_fields(self, one: Any, other: Any, depth: int) -> None:
         for name in field_names(type(other)):
@@ -89,7 +89,7 @@ class _Repair:
                 field_setter(type(one))(one, name, self._copy(others)[0])
 
     def _repair_in_place(self, ones: list[Any], others: list[Any], depth: int) -> bool:
-        """Return whether the slices are the same now. If not, ``ones`` must be replaced."""
+        """Return whether the slices are the same now. If not, `ones` must be replaced."""
         kind = type(others[0])
         is_single = len(ones) == 1 and type(ones[0]) is kind
         if not is_single or depth >= _MAX_DEPTH or _has_shared(ones) or _has_shared(others):
@@ -136,7 +136,7 @@ class _Repair:
         return copy_of(others, self._on_progress)
 
     def _require_unshared(self, others: list[Any]) -> None:
-        self._pace.add(len(others) + _FEW)
+        self._meter.add(len(others) + _FEW)
         kinds = [kind for kind in set(map(type, others)) if not is_atomic(kind)]
         if kinds and _has_shared(others):
             raise _SharedInSource
@@ -154,8 +154,8 @@ class _Repair:
         return True
 
     def _can_keep(self, ones: list[Any], others: list[Any], *, encode_alike: bool = False) -> bool:
-        """Whether ``ones`` is as good as a fresh copy of ``others``. When in doubt, it is not."""
-        self._pace.add(len(others) + _FEW)
+        """Whether `ones` is as good as a fresh copy of `others`. When in doubt, it is not."""
+        self._meter.add(len(others) + _FEW)
         types = list(map(type, others))
         if types != list(map(type, ones)):
             return False
@@ -196,7 +196,7 @@ class _Repair:
         return True
 
     def _can_keep_sets(self, ones: list[Any], others: list[Any]) -> bool:
-        """``==`` would send no heartbeats, and would take ``{1}`` for ``{True}``."""
+        """`==` would send no heartbeats, and would take `{1}` for `{True}`."""
         if list(map(len, ones)) != list(map(len, others)):
             return False
         if self._can_keep_columns(chain(*ones), chain(*others)):
@@ -205,14 +205,14 @@ class _Repair:
         return self._can_keep_columns(ordered, chain(*others))
 
     def _in_order_of(self, other: set[Any], one: set[Any]) -> Iterator[Any]:
-        members = dict(zip(one, paced(one, self._on_progress), strict=True))
+        members = dict(zip(one, metered(one, self._on_progress), strict=True))
         return map(members.get, other, repeat(...))
 
     def _use_keys(self, one: dict[Any, Any], other: dict[Any, Any]) -> None:
-        """Give ``one`` the keys of ``other``, in their order. A missing value becomes None."""
-        values = list(map(one.get, paced(other, self._on_progress)))
+        """Give `one` the keys of `other`, in their order. A missing value becomes None."""
+        values = list(map(one.get, metered(other, self._on_progress)))
         one.clear()
-        one.update(zip(other, paced(values, self._on_progress), strict=True))
+        one.update(zip(other, metered(values, self._on_progress), strict=True))
 
 
 def _can_keep_scalars(kind: type, ones: list[Any], others: list[Any]) -> bool:
@@ -257,10 +257,10 @@ def _is_simple(hint: Any) -> bool:
     return all(type(member) is type and member in SIMPLE for member in members)
 
 
-def copy_graph(target: Any, source: Any, pace: Pace) -> None:
+def copy_graph(target: Any, source: Any, meter: ProgressMeter) -> None:
     """Copy all fields slowly, but with their cycles and the objects that occur twice.
 
-    ``deepcopy`` alone would run ``__post_init__`` again, and send no heartbeats.
+    `deepcopy` alone would run `__post_init__` again, and send no heartbeats.
     """
     getattr(target, "__dict__", {}).clear()  # It may have cached properties.
     copies: dict[int, Any] = {id(source): target}
@@ -272,7 +272,7 @@ def copy_graph(target: Any, source: Any, pace: Pace) -> None:
             return value
         if id(value) in copies:
             return copies[id(value)]
-        pace.add()
+        meter.add()
         if kind in (list, dict) or has_only_fields(kind, [value]):
             unfilled.append(value)
             new = kind() if kind in (list, dict) else shallow_copier(kind)(value)

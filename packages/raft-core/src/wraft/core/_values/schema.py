@@ -2,7 +2,7 @@
 
 msgspec ignores unknown fields and gives missing ones their defaults, so a renamed field would be
 read as empty. Here both are errors, at any depth. Data from an earlier release first goes through
-``migrate``, and its new fields get their defaults (``docs/how_to/updates.md``).
+`migrate`, and its new fields get their defaults (`docs/how_to/updates.md`).
 
 Data that re-encodes to the same bytes has no such fields. This is the usual case, and skips the
 comparison with the type.
@@ -18,7 +18,7 @@ from typing import Any, Final, Generic, NamedTuple, TypeVar, get_origin
 import msgspec
 from msgspec import DecodeError, Raw, ValidationError, inspect
 
-from wraft.core._pace import Pace
+from wraft.core._progress_meter import ProgressMeter
 from wraft.core._values.annotations import (
     HasFields,
     is_array,
@@ -43,7 +43,7 @@ _log = logging.getLogger("wraft.core")
 _encode: Final = msgspec.msgpack.Encoder().encode
 _decode_tag: Final = MsgpackDecoder(Any).decode
 
-# This gets only parts of a command whose depth ``decode_all`` has already checked.
+# This gets only parts of a command whose depth `decode_all` has already checked.
 _decode_fields: Final = msgspec.msgpack.Decoder(dict[str, Raw] | list[Raw]).decode  # noqa: TID251 - checked
 
 _FEW: Final = 16
@@ -57,9 +57,9 @@ class SchemaMismatch(ValidationError):
 
 
 class CommandDecoder(MsgpackDecoder[T], Generic[T]):
-    """``decode_all`` rejects unknown fields. Missing ones get their defaults, as in a call.
+    """`decode_all` rejects unknown fields. Missing ones get their defaults, as in a call.
 
-    :param state: the State's class, in whose context any ``__post_init__`` runs
+    :param state: the State's class, in whose context any `__post_init__` runs
     """
 
     def __init__(self, kind: Any, state: type = object) -> None:
@@ -75,9 +75,12 @@ class CommandDecoder(MsgpackDecoder[T], Generic[T]):
             self._decode = isolated(state, self._decode)
 
     def decode_all(self, items: Collection[bytes]) -> list[T]:
-        """:raises msgspec.DecodeError: an item is not a valid command, or has an unknown field"""
+        """Decode commands.
+
+        :raises msgspec.DecodeError: an item is not a valid command, or has an unknown field
+        """
         try:
-            for data in items:  # Calling ``decode`` on each would double the cost.
+            for data in items:  # Calling `decode` on each would double the cost.
                 if len(data) > MAX_NESTING:
                     self._require_shallow(data)
             commands = [*map(self._decode, items)]
@@ -93,8 +96,15 @@ class CommandDecoder(MsgpackDecoder[T], Generic[T]):
         return commands
 
     def check(self, stored: Any, kind: inspect.Type | None = None) -> None:
-        """:raises SchemaMismatch: this command, as builtins or ``Raw``, has an unknown field"""
-        if unknown := [difference for difference in _differences(stored, kind or self._type) if difference.is_unknown]:
+        """Check a stored command for fields that decoding would drop.
+
+        :raises SchemaMismatch: this command, as builtins or `Raw`, has an unknown field
+        """
+        if unknown := [
+            difference
+            for difference in _differences(stored, kind or self._type)
+            if difference.is_unknown
+        ]:
             raise SchemaMismatch(
                 f"{_name(unknown)}. If the program that wrote it is newer, update this one. "
                 "Otherwise put the field back: commands stay in the log. To change a command, add "
@@ -103,9 +113,9 @@ class CommandDecoder(MsgpackDecoder[T], Generic[T]):
 
 
 class StoredKey(dict[Any, Any]):
-    """The fields of a frozen Struct or dataclass that is a dict key, as ``migrate`` gets them.
+    """The fields of a frozen Struct or dataclass that is a dict key, as `migrate` gets them.
 
-    ``migrate`` may edit them in place, so the dict that holds the key is only iterated afterwards.
+    `migrate` may edit them in place, so the dict that holds the key is only iterated afterwards.
     """
 
     __slots__ = ()
@@ -137,30 +147,30 @@ _decode_level: Final = msgspec.msgpack.Decoder(  # noqa: TID251 - checked
 ).decode
 
 
-def decode_builtins(data: bytes, pace: Pace | None = None) -> Any:
-    """Decode data without its type, for ``migrate`` or ``migrate_command``.
+def decode_builtins(data: bytes, meter: ProgressMeter | None = None) -> Any:
+    """Decode data without its type, for `migrate` or `migrate_command`.
 
     :raises msgspec.DecodeError: it is damaged, or nested too deeply
     """
-    require_shallow(data, pace=pace)
+    require_shallow(data, meter=meter)
     try:
-        return _builtins_of(data, pace or Pace())
+        return _builtins_of(data, meter or ProgressMeter())
     except (TypeError, *DECODE_ERRORS) as error:
         raise DecodeError(str(error)) from error
 
 
-def _builtins_of(data: bytes | Raw, pace: Pace) -> Any:
-    """Like ``decode_builtins``, for data whose depth was checked."""
-    pace.add()
+def _builtins_of(data: bytes | Raw, meter: ProgressMeter) -> Any:
+    """Like `decode_builtins`, for data whose depth was checked."""
+    meter.add()
     try:
         return _decode_any(data)
     except DecodeError:  # A key is not hashable. Damaged data fails again.
         level = _decode_level(data)
     finally:
-        pace.add_bytes(memoryview(data))
+        meter.add_bytes(memoryview(data))
     if isinstance(level, list):
-        return [_builtins_of(item, pace) for item in level]
-    return {as_key(key.stored): _builtins_of(item, pace) for key, item in level.items()}
+        return [_builtins_of(item, meter) for item in level]
+    return {as_key(key.stored): _builtins_of(item, meter) for key, item in level.items()}
 
 
 @cache
@@ -173,7 +183,7 @@ class StateDecoder:
 
     :param version: the release number of this program
     :param is_draft: other code may have stored the data under the same number. New fields then get
-        their defaults, and data that still does not fit goes through ``migrate``
+        their defaults, and data that still does not fit goes through `migrate`
     :raises TypeError: msgspec cannot decode this type
     """
 
@@ -187,52 +197,52 @@ class StateDecoder:
         migrate = getattr(kind, "migrate", None)
         self._migrate = None if migrate is None else isolated(kind, migrate)
 
-    def decode(self, data: bytes, written_by: int = 0, pace: Pace | None = None) -> Any:
-        """Return a new state. Exceptions of ``migrate`` become a ``SchemaMismatch``.
+    def decode(self, data: bytes, written_by: int = 0, meter: ProgressMeter | None = None) -> Any:
+        """Return a new state. Exceptions of `migrate` become a `SchemaMismatch`.
 
         :param written_by: the release number of the program that encoded it
         :raises msgspec.DecodeError: it is damaged, or does not fit
         """
-        pace = pace or Pace()
+        meter = meter or ProgressMeter()
         if self._is_draft and self._migrate is not None and written_by >= self._version:
             with suppress(SchemaMismatch):
-                return self._decode_version(data, written_by, pace)
-            state = self._decode_version(data, self._version - 1, pace)
+                return self._decode_version(data, written_by, meter)
+            state = self._decode_version(data, self._version - 1, meter)
             _warn_of_draft_migration(self._name)
             return state
-        return self._decode_version(data, written_by, pace)
+        return self._decode_version(data, written_by, meter)
 
-    def _decode_version(self, data: bytes, written_by: int, pace: Pace) -> Any:
+    def _decode_version(self, data: bytes, written_by: int, meter: ProgressMeter) -> Any:
         if written_by >= self._version or self._migrate is None:
             try:
-                state = self._decode(data, pace)
+                state = self._decode(data, meter)
             except ValidationError:
                 pass  # Reported below, with advice.
             else:
                 if _encode(state) != data:
-                    pace.add_bytes(data)
-                    stored = _builtins_of(data, pace)
-                    if not self._has_floats or _encode(_restore_ints(state, stored, pace)) != data:
-                        self.fit(stored, written_by, pace)
+                    meter.add_bytes(data)
+                    stored = _builtins_of(data, meter)
+                    if not self._has_floats or _encode(_restore_ints(state, stored, meter)) != data:
+                        self.fit(stored, written_by, meter)
                 return state
-        fitted = self.fit(decode_builtins(data, pace), written_by, pace)
+        fitted = self.fit(decode_builtins(data, meter), written_by, meter)
         try:
-            state = self._decode(_encode(fitted), pace)
+            state = self._decode(_encode(fitted), meter)
         except ValidationError as error:
             raise self.mismatch(str(error), written_by) from error
-        return _restore_ints(state, fitted, pace) if self._has_floats else state
+        return _restore_ints(state, fitted, meter) if self._has_floats else state
 
-    def _decode(self, data: bytes, pace: Pace) -> Any:
-        pace.add_bytes(data)
+    def _decode(self, data: bytes, meter: ProgressMeter) -> Any:
+        meter.add_bytes(data)
         try:
-            return self._decode_typed(data, pace)
+            return self._decode_typed(data, meter)
         finally:
-            pace.add_bytes(data)
+            meter.add_bytes(data)
 
-    def fit(self, stored: Any, written_by: int, pace: Pace | None = None) -> Any:
+    def fit(self, stored: Any, written_by: int, meter: ProgressMeter | None = None) -> Any:
         """Migrate a state that is given as builtins, and check its fields, but not their values.
 
-        :raises SchemaMismatch: a field is unknown or missing, or ``migrate`` has failed
+        :raises SchemaMismatch: a field is unknown or missing, or `migrate` has failed
         """
         if written_by < self._version and self._migrate is not None:
             try:
@@ -249,12 +259,17 @@ class StateDecoder:
                 ) from error
             if stored is None:
                 raise SchemaMismatch(f"{self._name}.migrate must return the data")
-        found = list(_differences(stored, self._type, pace))
+        found = list(_differences(stored, self._type, meter))
         if written_by < self._version or self._is_draft:
-            found = [difference for difference in found if difference.is_unknown or difference.is_required]
+            found = [
+                difference
+                for difference in found
+                if difference.is_unknown or difference.is_required
+            ]
         if found:
             only_new = not any(
-                difference.is_unknown or (difference.is_required and not self._is_draft) for difference in found
+                difference.is_unknown or (difference.is_required and not self._is_draft)
+                for difference in found
             )
             raise self.mismatch(_name(found), written_by, only_new=only_new)
         return stored
@@ -290,45 +305,45 @@ def _warn_of_draft_migration(name: str) -> None:
     )
 
 
-def _restore_ints(value: Any, stored: Any, pace: Pace) -> Any:
+def _restore_ints(value: Any, stored: Any, meter: ProgressMeter) -> Any:
     """Return a decoded value with the ints that msgspec has converted to floats.
 
-    Python accepts ``ttl: float = 900``. Without this, a member that has loaded a snapshot would
+    Python accepts `ttl: float = 900`. Without this, a member that has loaded a snapshot would
     have 900.0, and the others 900. Dict keys and set items stay converted.
     """
     kind: Any = type(value)
-    pace.add()
+    meter.add()
     if not isinstance(stored, dict | list | tuple):
         return stored if kind is float and type(stored) is int else value
-    if len(stored) > _FEW and _encode_alike(value, stored, pace):
+    if len(stored) > _FEW and _encode_alike(value, stored, meter):
         return value
     if kind is dict and isinstance(stored, dict):
         # Decoding may convert keys, or reorder those of a TypedDict, but never both.
         if value.keys() == stored.keys():
             stored = {key: stored[key] for key in value}
         for key, item in zip(value, stored.values(), strict=False):
-            value[key] = _restore_ints(value[key], item, pace)
+            value[key] = _restore_ints(value[key], item, meter)
     elif isinstance(value, list | tuple):
-        items = [*map(_restore_ints, value, stored, repeat(pace)), *value[len(stored) :]]
+        items = [*map(_restore_ints, value, stored, repeat(meter)), *value[len(stored) :]]
         return getattr(kind, "_make", kind)(items)  # A NamedTuple has `_make`.
     elif has_fields(kind):
         info: Any = type_info(kind)
         fields = fields_by_name(stored, info) or {}
         for field in info.fields:
             old = getattr(value, field.name, None)
-            if (new := _restore_ints(old, fields.get(field.encode_name), pace)) is not old:
+            if (new := _restore_ints(old, fields.get(field.encode_name), meter)) is not old:
                 field_setter(kind)(value, field.name, new)
     return value
 
 
-def _encode_alike(value: object, stored: object, pace: Pace) -> bool:
+def _encode_alike(value: object, stored: object, meter: ProgressMeter) -> bool:
     data = _encode(value)
-    pace.add_bytes(data)
+    meter.add_bytes(data)
     return data == _encode(stored)
 
 
 def has_same_fields(data: bytes, kind: Any) -> bool:
-    """Whether decoding this value as ``kind`` would neither drop a field nor invent one."""
+    """Whether decoding this value as `kind` would neither drop a field nor invent one."""
     return not any(_differences(decode_builtins(data), type_info(kind)))
 
 
@@ -351,14 +366,14 @@ def _name(differences: Iterable[_Difference]) -> str:
 
 
 def _differences(
-    stored: Any, kind: inspect.Type, pace: Pace | None = None
+    stored: Any, kind: inspect.Type, meter: ProgressMeter | None = None
 ) -> Iterator[_Difference]:
     """Yield the unknown and the missing fields. Values of a wrong type are left to msgspec."""
     todo = [(stored, kind)]  # Iterative, because data can nest beyond the recursion limit.
     while todo:
         stored, kind = todo.pop()
-        if pace:
-            pace.add()
+        if meter:
+            meter.add()
         if isinstance(stored, Raw) and not isinstance(kind, inspect.Metadata):
             stored = _outer_level(stored, kind)
         if not isinstance(stored, dict | list | tuple | Raw):
@@ -436,7 +451,7 @@ def _parts(stored: Any, kind: inspect.Type) -> Iterable[tuple[Any, inspect.Type]
 
 
 def _require_distinct(keys: Collection[Any]) -> None:
-    """Reject keys that ``migrate`` has edited to be equal, since decoding would keep only one."""
+    """Reject keys that `migrate` has edited to be equal, since decoding would keep only one."""
     if len(set(iter(keys))) < len(keys):  # Without `iter`, the set would reuse their old hashes.
         raise SchemaMismatch(
             "`migrate` has made two keys of a dict equal, so one entry would be lost: merge or "

@@ -6,7 +6,7 @@ from typing import Any, Final, Protocol
 
 import msgspec
 
-from wraft.core._pace import Pace, long_step
+from wraft.core._progress_meter import ProgressMeter, long_step
 from wraft.core._values.coercions import ValueChanged, is_exact_number
 from wraft.core._values.cycles import encode
 from wraft.core._values.equality import Difference, find_difference
@@ -68,53 +68,55 @@ class _Fields:
 
     def save(self) -> bytes:
         # Python does not enforce annotations, and a value that violates them would not load.
-        with long_step(self._on_progress) as pace:
-            if self._is_known_to_survive(pace):
+        with long_step(self._on_progress) as meter:
+            if self._is_known_to_survive(meter):
                 data = msgspec.msgpack.encode(self._state)
             else:
                 data = encode(self._state)
-                self._verify(data, pace)
-            pace.add_bytes(data)
+                self._verify(data, meter)
+            meter.add_bytes(data)
         return with_version(data, self._version) if self._version else data
 
-    def _is_known_to_survive(self, pace: Pace) -> bool:
-        if (parts := doubtful_parts(self._state, pace)) is None:
+    def _is_known_to_survive(self, meter: ProgressMeter) -> bool:
+        if (parts := doubtful_parts(self._state, meter)) is None:
             return False
         for kind, values in parts:
             data = msgspec.msgpack.encode(values)
             try:
-                if self._find_change(values, data, GenericAlias(list, kind), pace):
+                if self._find_change(values, data, GenericAlias(list, kind), meter):
                     return False
             except msgspec.DecodeError:
                 return False
         return True
 
-    def _verify(self, data: bytes, pace: Pace) -> None:
+    def _verify(self, data: bytes, meter: ProgressMeter) -> None:
         if self._may_be_deep:
-            require_shallow(data, pace=pace)
-        if found := self._find_change(self._state, data, type(self._state), pace):
+            require_shallow(data, meter=meter)
+        if found := self._find_change(self._state, data, type(self._state), meter):
             raise ValueChanged(f"{found.text} after a snapshot was restored. {found.remedy}")
 
-    def _find_change(self, value: object, data: bytes, kind: Any, pace: Pace) -> Difference | None:
+    def _find_change(
+        self, value: object, data: bytes, kind: Any, meter: ProgressMeter
+    ) -> Difference | None:
         """Compare a value with its decoded data, which must not be too deep."""
-        pace.add_bytes(data)
+        meter.add_bytes(data)
         decoder = msgspec.msgpack.Decoder(kind)  # noqa: TID251 - the depth is known
         again = isolated(type(self._state), decoder.decode)(data)
-        pace.add_bytes(data)
+        meter.add_bytes(data)
         name = type(value).__name__
-        return find_difference(value, again, name, is_exact_number, unshared=True, pace=pace)
+        return find_difference(value, again, name, is_exact_number, unshared=True, meter=meter)
 
     def load(self, data: bytes) -> None:
         written_by = 0
         if data.startswith(_UINT32):
             written_by, data = int.from_bytes(data[1:5], "big"), data[5:]
-        with long_step(self._on_progress) as pace:
-            self._copy_from(self._decoder.decode(data, written_by, pace))
+        with long_step(self._on_progress) as meter:
+            self._copy_from(self._decoder.decode(data, written_by, meter))
         if self._is_draft:  # Otherwise undoing an edit and redoing it would migrate the data twice.
             self._version = max(self._version, written_by)
 
     def check(self) -> None:
-        """Raise what ``save`` and ``load`` would raise, without changing the state."""
+        """Raise what `save` and `load` would raise, without changing the state."""
         self.save()
         self._copy_from(self._state)
 
@@ -130,11 +132,11 @@ def serializer_of(
     *,
     is_draft: bool = False,
 ) -> Serializer:
-    """Return the serializer for a State that has passed ``check_class``.
+    """Return the serializer for a State that has passed `check_class`.
 
     :param version: the version to record in saved data
-    :param on_progress: called during a long ``save`` or ``load``; see ``Observers.on_progress``
-    :param is_draft: see ``StateDecoder``
+    :param on_progress: called during a long `save` or `load`; see `Observers.on_progress`
+    :param is_draft: see `StateDecoder`
     :raises InvalidState: the values that it has now cannot be saved
     """
     if isinstance(state, SnapshotState):

@@ -38,7 +38,7 @@ def columns_of(
 ) -> list[Iterable[Any]]:
     """Return the parts of values of one class. The columns are lazy, so they hold no references.
 
-    Iterating over the column of a field raises ``AttributeError`` if that field was deleted.
+    Iterating over the column of a field raises `AttributeError` if that field was deleted.
 
     :param names: selects the fields of a class; defaults to all of them
     :param hashed: whether to include the keys of dicts and the items of sets
@@ -70,14 +70,14 @@ def of_class(kind: type, values: Iterable[Any]) -> list[Any]:
 
 
 def slices(column: Iterable[Any], size: int) -> Iterator[list[Any]]:
-    """Split a column into lists of at most ``size`` values."""
+    """Split a column into lists of at most `size` values."""
     rest = iter(column)
     while part := list(islice(rest, size)):
         yield part
 
 
 def has_fields(kind: type) -> bool:
-    """Whether ``field_names`` accepts this class."""
+    """Whether `field_names` accepts this class."""
     return issubclass(kind, Struct) or is_dataclass(kind) or hasattr(kind, "__attrs_attrs__")
 
 
@@ -89,7 +89,7 @@ def field_names(kind: Any) -> tuple[str, ...]:
 
 
 def field_setter(kind: type) -> Callable[[Any, str, Any], None]:
-    """Return a ``setattr`` that also works if the class is frozen."""
+    """Return a `setattr` that also works if the class is frozen."""
     return force_setattr if issubclass(kind, Struct) else object.__setattr__
 
 
@@ -135,5 +135,5 @@ def is_hashable(value: object) -> bool:
 
 
 def is_ordinary_class(kind: Any) -> bool:
-    """Whether this class keeps its data in attributes, and ``==`` compares only identity."""
+    """Whether this class keeps its data in attributes, and `==` compares only identity."""
     return kind.__eq__ is object.__eq__ and bool(kind.__dictoffset__) and not issubclass(kind, Enum)

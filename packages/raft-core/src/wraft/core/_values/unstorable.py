@@ -1,7 +1,7 @@
-"""Handles a State with a value that cannot be stored, such as None in a ``str`` field.
+"""Handles a State with a value that cannot be stored, such as None in a `str` field.
 
 Python does not enforce annotations, and checking the whole state after each command would be too
-slow. Such a value therefore stays until a command or ``migrate`` removes it. Meanwhile the log
+slow. Such a value therefore stays until a command or `migrate` removes it. Meanwhile the log
 holds the data, and these functions let it be exported and passed on to the next release.
 """
 
@@ -48,7 +48,7 @@ _COLLECTIONS: Final[dict[type, Any]] = {
 
 
 def unencodable_field(state: Any, name: str) -> str:
-    """Return ``name`` with the field that msgspec cannot encode, if there is one."""
+    """Return `name` with the field that msgspec cannot encode, if there is one."""
     with suppress(TypeError):  # It has no fields.
         for field in field_names(type(state)):
             try:
@@ -87,7 +87,7 @@ def _text(value: object) -> str:
 class Origins:
     """Keeps an object that a State holds in two places one object, across a migration.
 
-    ``migrate`` gets a separate value for each place, so that editing both converts neither twice.
+    `migrate` gets a separate value for each place, so that editing both converts neither twice.
     They become one again unless it has replaced one of them, or has made them differ.
     """
 
@@ -97,12 +97,12 @@ class Origins:
         self._restored: dict[int, object] = {}
 
     def note(self, value: object, stored: object) -> None:
-        """Note that ``value`` was converted to ``stored``."""
+        """Note that `value` was converted to `stored`."""
         if stored is not value and is_mutable(type(value)):
             self._origins[id(stored)] = id(value), stored
 
     def rejoin(self, stored: object, value: object) -> object:
-        """Return ``value``, or an equal one that was already restored from the same object."""
+        """Return `value`, or an equal one that was already restored from the same object."""
         if id(stored) not in self._origins:
             return value
         first = self._restored.setdefault(self._origins[id(stored)][0], value)
@@ -110,7 +110,7 @@ class Origins:
 
 
 def to_stored(value: Any, kind: inspect.Type, origins: Origins) -> Any:
-    """Return a value as ``migrate`` gets it. Parts that break their annotation are unchanged."""
+    """Return a value as `migrate` gets it. Parts that break their annotation are unchanged."""
     stored = _to_stored(value, kind, origins)
     origins.note(value, stored)
     return stored
@@ -124,7 +124,10 @@ def _to_stored(value: Any, kind: inspect.Type, origins: Origins) -> Any:
             keys = [as_key(to_stored(key, member.key_type, origins)) for key in value]
             items = [to_stored(item, member.value_type, origins) for item in value.values()]
             return _with_keys(value, keys, items)
-        if type(value) in _COLLECTIONS.values() and (kinds := _item_types(value, member)) is not None:
+        if (
+            type(value) in _COLLECTIONS.values()
+            and (kinds := _item_types(value, member)) is not None
+        ):
             return list(map(to_stored, value, kinds, repeat(origins)))
         if type(value) is _scalar_of(member):
             with suppress(*_ENCODE_ERRORS):
@@ -144,7 +147,7 @@ def _fields_to_stored(value: Any, kind: HasFields, origins: Origins) -> Any:
 
 
 def from_stored(stored: Any, kind: inspect.Type, origins: Origins) -> Any:
-    """The inverse of ``to_stored``. Exceptions from ``__post_init__`` propagate."""
+    """The inverse of `to_stored`. Exceptions from `__post_init__` propagate."""
     return origins.rejoin(stored, _from_stored(stored, kind, origins))
 
 
@@ -185,7 +188,9 @@ def _stored_fields(stored: Any, kind: HasFields) -> dict[str, Any] | None:
 
 def _fields_from_stored(stored: dict[str, Any], kind: HasFields, origins: Origins) -> Any:
     present = [field for field in kind.fields if field.encode_name in stored]
-    values = {field.name: from_stored(stored[field.encode_name], field.type, origins) for field in present}
+    values = {
+        field.name: from_stored(stored[field.encode_name], field.type, origins) for field in present
+    }
     made = _class_of(kind)(**values)
     if not hasattr(made, "__post_init__"):
         return made

@@ -57,15 +57,15 @@ _MESSAGES: Final = tags_of(
 
 
 def encode_message(message: AnyMessage, header: bytes = EMPTY_HEADER) -> bytes:
-    """Encode a message after ``header``, which comes from ``encode_header``."""
+    """Encode a message after `header`, which comes from `encode_header`."""
     return header + _encode(message)
 
 
 def decode_message(payload: bytes) -> Message:
     """Decode a message of the algorithm.
 
-    :raises MalformedMessage: it is not a Raft message (for example, it is ``Datagrams``)
-    :raises UnsupportedVersion: see ``decode_any_message``
+    :raises MalformedMessage: it is not a Raft message (for example, it is `Datagrams`)
+    :raises UnsupportedVersion: see `decode_any_message`
     """
     message = decode_any_message(payload)
     if isinstance(message, DriverMessage):
@@ -98,7 +98,7 @@ def decode_any_message(payload: bytes, start: int | None = None) -> AnyMessage:
 
 
 def decode_keeper_message(payload: bytes) -> AnyMessage:
-    """Like ``decode_any_message``, but takes little time whatever a stranger has sent."""
+    """Like `decode_any_message`, but takes little time whatever a stranger has sent."""
     if len(payload) <= _SMALL:
         return decode_any_message(payload)
     try:
@@ -137,7 +137,7 @@ def header_size(payload: bytes) -> int:
 def decode_header(payload: bytes) -> Header:
     """Return the header of a payload.
 
-    :raises MalformedMessage, UnsupportedVersion: see ``header_size``
+    :raises MalformedMessage, UnsupportedVersion: see `header_size`
     """
     size = header_size(payload)
     try:

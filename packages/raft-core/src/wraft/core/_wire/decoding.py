@@ -2,7 +2,7 @@
 
 **Depth.** msgspec recurses into each level of arrays and maps, even in fields that it skips. In a
 page, thousands of levels overflow the JavaScript stack, which crashes the page and cannot be caught
-in Python. So ``MsgpackDecoder`` checks the depth first, and ruff forbids other decoders.
+in Python. So `MsgpackDecoder` checks the depth first, and ruff forbids other decoders.
 
 **Newer versions** may add statuses and kinds of messages, records and entries. These must not be
 skipped, because members that apply different entries would diverge. The error says to update this
@@ -36,7 +36,7 @@ from uuid import UUID
 import msgspec
 from msgspec import DecodeError, Struct, inspect
 
-from wraft.core._pace import Pace
+from wraft.core._progress_meter import ProgressMeter
 from wraft.core._types import EntryKind
 
 T = TypeVar("T")
@@ -59,7 +59,7 @@ DECODE_ERRORS: Final = (ValueError, OverflowError, RecursionError)
 
 
 class MsgpackDecoder(Generic[T]):
-    """Like ``msgspec.msgpack.Decoder``, but safe for any input. Use it for ``Node.send_message``.
+    """Like `msgspec.msgpack.Decoder`, but safe for any input. Use it for `Node.send_message`.
 
     :param max_values: rejects data in which checking the depth would have to visit more values.
         That takes long for data that does not match the type exactly
@@ -75,10 +75,13 @@ class MsgpackDecoder(Generic[T]):
         self._max_values = max_values
         self._decode: Callable[[bytes | memoryview], T] = _unchecked(kind)
 
-    def decode(self, data: bytes | memoryview, _pace: Pace | None = None) -> T:
-        """:raises msgspec.DecodeError: the data does not match the type, or is nested too deeply"""
+    def decode(self, data: bytes | memoryview, _meter: ProgressMeter | None = None) -> T:
+        """Decode untrusted data.
+
+        :raises msgspec.DecodeError: the data does not match the type, or is nested too deeply
+        """
         if len(data) > MAX_NESTING:
-            self._require_shallow(data, _pace)
+            self._require_shallow(data, _meter)
         try:
             return self._decode(data)
         except DecodeError:
@@ -86,17 +89,19 @@ class MsgpackDecoder(Generic[T]):
         except DECODE_ERRORS as error:
             raise DecodeError(str(error)) from error
 
-    def _require_shallow(self, data: bytes | memoryview, pace: Pace | None = None) -> None:
+    def _require_shallow(
+        self, data: bytes | memoryview, meter: ProgressMeter | None = None
+    ) -> None:
         if self._decode_exact is not None:
             try:
                 self._decode_exact(data)
             except (DecodeError, *DECODE_ERRORS):
                 pass
             else:
-                if pace:
-                    pace.add_bytes(data)
+                if meter:
+                    meter.add_bytes(data)
                 return
-        require_shallow(bytes(data), self._max_values, pace)
+        require_shallow(bytes(data), self._max_values, meter)
 
     @cached_property
     def _decode_exact(self) -> Callable[[bytes | memoryview], object] | None:
@@ -114,7 +119,7 @@ def _exact(kind: Any, above: tuple[type, ...]) -> Any:
     """Return a variant of the type that forbids unknown fields.
 
     Its values cannot be nested more deeply than the type itself, so decoding with it bounds the
-    depth, twenty times faster than ``is_too_deep``.
+    depth, twenty times faster than `is_too_deep`.
 
     :raises TypeError: msgspec may skip a part of this type, or read any depth
     """
@@ -141,7 +146,7 @@ def _exact(kind: Any, above: tuple[type, ...]) -> Any:
 
 
 def _exact_record(kind: Any, above: tuple[type, ...]) -> Any:
-    """Like ``_exact``, for a Struct, a dataclass or another class that has fields."""
+    """Like `_exact`, for a Struct, a dataclass or another class that has fields."""
     options: dict[str, Any]
     if _is_struct(kind):
         config, fields = kind.__struct_config__, msgspec.structs.fields(kind)
@@ -173,20 +178,28 @@ def _is_struct(kind: Any) -> bool:
     return isinstance(kind, type) and issubclass(kind, Struct)
 
 
-def require_shallow(data: bytes, max_values: float = inf, pace: Pace | None = None) -> None:
-    """:raises msgspec.DecodeError: it is nested too deeply, or has too many values to check"""
-    if is_too_deep(data, max_values=max_values, pace=pace):
+def require_shallow(
+    data: bytes, max_values: float = inf, meter: ProgressMeter | None = None
+) -> None:
+    """Check that untrusted data is safe to decode.
+
+    :raises msgspec.DecodeError: it is nested too deeply, or has too many values to check
+    """
+    if is_too_deep(data, max_values=max_values, meter=meter):
         raise DecodeError(f"nested over {MAX_NESTING} levels")
 
 
 def is_too_deep(
-    data: bytes, limit: int = MAX_NESTING, max_values: float = inf, pace: Pace | None = None
+    data: bytes,
+    limit: int = MAX_NESTING,
+    max_values: float = inf,
+    meter: ProgressMeter | None = None,
 ) -> bool:
-    """Whether msgpack data has more than ``limit`` levels.
+    """Whether msgpack data has more than `limit` levels.
 
     Invalid data is checked up to the first invalid byte, where a decoder stops as well.
 
-    :raises msgspec.DecodeError: the answer takes more than ``max_values`` steps
+    :raises msgspec.DecodeError: the answer takes more than `max_values` steps
     """
     if len(data) - len(data.translate(None, _CONTAINERS)) <= limit:
         return False  # Too few bytes could start a level.
@@ -201,8 +214,8 @@ def is_too_deep(
         missing[-1] -= 1
         if (max_values := max_values - 1) < 0:
             raise DecodeError("too many values")
-        if pace:
-            pace.add()
+        if meter:
+            meter.add()
         size, count, items = _TOKENS[data[place]]
         place += 1
         count += int.from_bytes(data[place : place + size], "big")
@@ -217,7 +230,7 @@ def is_too_deep(
 
 
 def may_be_deep(kind: type) -> bool:
-    """Whether values of this type can have any depth, because it contains itself or ``Any``.
+    """Whether values of this type can have any depth, because it contains itself or `Any`.
 
     Checking the encoded data of a large state takes many times as long as encoding it.
     """
@@ -238,10 +251,10 @@ def _may_be_deep(node: inspect.Type | inspect.Field, above: tuple[object, ...]) 
 
 
 def _token(first: int) -> tuple[int, int, int]:
-    """Return what follows the first byte of a value: ``(size, count, items)``.
+    """Return what follows the first byte of a value: `(size, count, items)`.
 
-    A length of ``size`` bytes comes first, and ``count`` is added to it. That many bytes follow if
-    ``items`` is 0, values if it is 1, or pairs of values if it is 2.
+    A length of `size` bytes comes first, and `count` is added to it. That many bytes follow if
+    `items` is 0, values if it is 1, or pairs of values if it is 2.
     """
     if 0x80 <= first < 0x90:
         return 0, first & 15, 2

@@ -1,7 +1,7 @@
 """The messages between members.
 
 Each is a frozen Struct that encodes as an array, so the order of its fields is part of the format.
-New fields go at the end and have defaults; any other change needs a new version (``codec``). A
+New fields go at the end and have defaults; any other change needs a new version (`codec`). A
 message does not name its sender: the transport knows it, and a peer could lie.
 """
 
@@ -10,7 +10,9 @@ from typing import Annotated, Final, Literal, Protocol, TypeAlias, TypeVar, fina
 
 from msgspec import Meta, Struct
 
-from wraft.core._types import (LOCAL, ANY_APP, 
+from wraft.core._types import (
+    ANY_APP,
+    LOCAL,
     MAX_ITEMS,
     Count,
     Entry,
@@ -31,9 +33,9 @@ Digest: TypeAlias = Annotated[bytes, Meta(max_length=64)]
 
 
 class RequestVote(Struct, frozen=True, array_like=True, tag=1, gc=False):
-    """Asks for a vote in ``term``. A pre-vote (``pre``) asks whether the vote would be granted.
+    """Asks for a vote in `term`. A pre-vote (`pre`) asks whether the vote would be granted.
 
-    A pre-vote changes no term (thesis, 9.6). ``transfer`` means that the leader asked for this
+    A pre-vote changes no term (thesis, 9.6). `transfer` means that the leader asked for this
     election, so the receiver votes even though it hears from a leader (thesis, 3.10).
     """
 
@@ -47,8 +49,8 @@ class RequestVote(Struct, frozen=True, array_like=True, tag=1, gc=False):
 class VoteReply(Struct, frozen=True, array_like=True, tag=2, gc=False):
     """The reply to RequestVote.
 
-    ``term`` is the sender's own, except that a granted pre-vote echoes the requested term.
-    ``recovering`` means that the sender cannot vote at present; see AppendReply.
+    `term` is the sender's own, except that a granted pre-vote echoes the requested term.
+    `recovering` means that the sender cannot vote at present; see AppendReply.
     """
 
     term: Term
@@ -60,9 +62,9 @@ class VoteReply(Struct, frozen=True, array_like=True, tag=2, gc=False):
 class AppendEntries(Struct, frozen=True, array_like=True, tag=3):
     """Replicates entries; without entries it is a heartbeat (paper, figure 2).
 
-    ``read_round`` is the leader's latest read round (``_consensus.reads``). ``idle`` announces that
-    the next heartbeat will come later than usual (``extensions.idle_heartbeats``). ``lagging``
-    lists the voters that do not keep up (``extensions.lagging``).
+    `read_round` is the leader's latest read round (`_consensus.reads`). `idle` announces that
+    the next heartbeat will come later than usual (`extensions.idle_heartbeats`). `lagging`
+    lists the voters that do not keep up (`extensions.lagging`).
     """
 
     term: Term
@@ -78,13 +80,13 @@ class AppendEntries(Struct, frozen=True, array_like=True, tag=3):
 class AppendReply(Struct, frozen=True, array_like=True, tag=4, gc=False):
     """The reply to AppendEntries, sent once everything that it acknowledges is durable.
 
-    If accepted, the logs match up to ``match_index``. If rejected, ``match_index`` echoes
-    ``prev_log_index``, and ``hint_index`` and ``hint_term`` name the last entry that may match (the
-    conflict hint of the paper, 5.3). ``read_round`` echoes the latest round received.
+    If accepted, the logs match up to `match_index`. If rejected, `match_index` echoes
+    `prev_log_index`, and `hint_index` and `hint_term` name the last entry that may match (the
+    conflict hint of the paper, 5.3). `read_round` echoes the latest round received.
 
-    ``memory_epoch`` counts how often the sender's storage may have lost records that it had
-    acknowledged. ``recovering`` means that no leader has yet confirmed that it has them again
-    (``extensions.amnesia``).
+    `memory_epoch` counts how often the sender's storage may have lost records that it had
+    acknowledged. `recovering` means that no leader has yet confirmed that it has them again
+    (`extensions.amnesia`).
     """
 
     term: Term
@@ -100,9 +102,9 @@ class AppendReply(Struct, frozen=True, array_like=True, tag=4, gc=False):
 class InstallSnapshot(Struct, frozen=True, array_like=True, tag=7, gc=False):
     """A chunk of a snapshot, for a peer that needs compacted entries (paper, section 7).
 
-    The snapshot replaces the log up to ``last_index``, whose term is ``last_term``. It has ``size``
-    bytes and the SHA-256 ``digest``; ``data`` starts at ``offset``. A message without data is a
-    probe, numbered by ``offset``, that asks how many bytes the peer has. ``read_round`` is as in
+    The snapshot replaces the log up to `last_index`, whose term is `last_term`. It has `size`
+    bytes and the SHA-256 `digest`; `data` starts at `offset`. A message without data is a
+    probe, numbered by `offset`, that asks how many bytes the peer has. `read_round` is as in
     AppendEntries.
     """
 
@@ -117,11 +119,11 @@ class InstallSnapshot(Struct, frozen=True, array_like=True, tag=7, gc=False):
 
 
 class SnapshotReply(Struct, frozen=True, array_like=True, tag=8, gc=False):
-    """The sender has the first ``offset`` bytes of the snapshot.
+    """The sender has the first `offset` bytes of the snapshot.
 
-    ``probe`` echoes the probe's number, or is 0 in reply to a chunk. Once the snapshot is durable,
+    `probe` echoes the probe's number, or is 0 in reply to a chunk. Once the snapshot is durable,
     AppendReply is sent instead. The last three fields are as in AppendReply.
-    With an empty digest, a keeper asks for a snapshot that includes the entry ``offset``.
+    With an empty digest, a keeper asks for a snapshot that includes the entry `offset`.
     """
 
     term: Term
@@ -136,7 +138,7 @@ class SnapshotReply(Struct, frozen=True, array_like=True, tag=8, gc=False):
 class ReadIndex(Struct, frozen=True, array_like=True, tag=9, gc=False):
     """Asks the leader for the index that a linearizable read must have applied.
 
-    The sender chooses the number ``request``. The message has no term: only the leader can confirm
+    The sender chooses the number `request`. The message has no term: only the leader can confirm
     it, and other members ignore it.
     """
 
@@ -144,7 +146,7 @@ class ReadIndex(Struct, frozen=True, array_like=True, tag=9, gc=False):
 
 
 class ReadIndexReply(Struct, frozen=True, array_like=True, tag=10, gc=False):
-    """Every write acknowledged before the request is at or below ``read_index``.
+    """Every write acknowledged before the request is at or below `read_index`.
 
     It has no term: a quorum confirmed it after the request, so it holds under any leader.
     """
@@ -154,18 +156,18 @@ class ReadIndexReply(Struct, frozen=True, array_like=True, tag=10, gc=False):
 
 
 class TimeoutNow(Struct, frozen=True, array_like=True, tag=11, gc=False):
-    """The leader of ``term`` asks the receiver to start an election immediately (thesis, 3.10)."""
+    """The leader of `term` asks the receiver to start an election immediately (thesis, 3.10)."""
 
     term: Term
 
 
-# --- the logs of keepers (``wraft.core._keeper``) -------------------------------------------------
+# --- the logs of keepers (`wraft.core._keeper`) -------------------------------------------------
 
 
 class FetchLog(Struct, frozen=True, array_like=True, tag=22, gc=False):
-    """Asks a keeper where its log ends, and for about ``limit`` bytes of what follows ``after``.
+    """Asks a keeper where its log ends, and for about `limit` bytes of what follows `after`.
 
-    If that is compacted, it asks for the chunk of the snapshot at ``offset``.
+    If that is compacted, it asks for the chunk of the snapshot at `offset`.
     """
 
     after: Index
@@ -174,10 +176,10 @@ class FetchLog(Struct, frozen=True, array_like=True, tag=22, gc=False):
 
 
 class FetchReply(Struct, frozen=True, array_like=True, tag=23):
-    """A keeper's term and the end of its log, with the ``entries`` or the ``chunk`` requested.
+    """A keeper's term and the end of its log, with the `entries` or the `chunk` requested.
 
-    ``after_term`` is the term at ``request.after``, or None if that entry is missing or compacted.
-    ``commit_term`` is the term at ``commit_index``. ``leader_silence`` is the number of
+    `after_term` is the term at `request.after`, or None if that entry is missing or compacted.
+    `commit_term` is the term at `commit_index`. `leader_silence` is the number of
     milliseconds since the keeper last heard from a leader, or None if none is connected.
     """
 
@@ -198,9 +200,9 @@ class FetchReply(Struct, frozen=True, array_like=True, tag=23):
 
 
 APPLIED: Final = 0
-"""Committed and applied; ``data`` is the encoded result."""
+"""Committed and applied; `data` is the encoded result."""
 FAILED: Final = 1
-"""Committed, but ``State.apply`` raised on every member; ``data`` is the error in UTF-8."""
+"""Committed, but `State.apply` raised on every member; `data` is the error in UTF-8."""
 NOT_LEADER: Final = 2
 """Not appended: the receiver is not the leader."""
 OVERLOADED: Final = 3
@@ -208,13 +210,13 @@ OVERLOADED: Final = 3
 UNKNOWN: Final = 4
 """Appended, but the leader lost its role before the entry committed: it may still commit."""
 EXPIRED: Final = 5
-"""Committed but not applied: the client's session has expired (``_state_machine.sessions``)."""
+"""Committed but not applied: the client's session has expired (`_state_machine.sessions`)."""
 
 AnswerStatus: TypeAlias = Literal[0, 1, 2, 3, 4, 5]
 
 
 class ForwardedProposal(Struct, frozen=True, array_like=True, gc=False):
-    """One proposal, numbered ``request`` by the member that made it."""
+    """One proposal, numbered `request` by the member that made it."""
 
     request: FirstNumber
     data: bytes
@@ -237,7 +239,7 @@ class Answer(Struct, frozen=True, array_like=True, gc=False):
 class ForwardReply(Struct, frozen=True, array_like=True, tag=6):
     """The results of forwarded proposals.
 
-    ``commit_index`` lets the proposer apply them immediately. It is the leader's commit index,
+    `commit_index` lets the proposer apply them immediately. It is the leader's commit index,
     capped at the receiver's match index. A receiver in another term ignores it.
     """
 
@@ -250,11 +252,11 @@ class ForwardReply(Struct, frozen=True, array_like=True, tag=6):
 
 
 DONE: Final = 0
-"""The change is committed; ``index`` is that of the configuration."""
+"""The change is committed; `index` is that of the configuration."""
 TRY_AGAIN: Final = 1
 """Nothing was changed, for a temporary reason."""
 STALE: Final = 2
-"""Nothing was changed: another change came first; ``change`` names it, ``index`` is its entry."""
+"""Nothing was changed: another change came first; `change` names it, `index` is its entry."""
 REFUSED: Final = 3
 """Nothing was changed, for a permanent reason."""
 NO_LEADER: Final = 4
@@ -264,9 +266,9 @@ OperationStatus: TypeAlias = Literal[0, 1, 2, 3, 4]
 
 
 class TransferRequest(Struct, frozen=True, array_like=True, tag=12, gc=False):
-    """Asks the leader to transfer leadership to ``to``, or if None, to the best voter.
+    """Asks the leader to transfer leadership to `to`, or if None, to the best voter.
 
-    ``name`` is unique among all operations of all members. ``attempt`` counts how often this
+    `name` is unique among all operations of all members. `attempt` counts how often this
     operation was requested.
     """
 
@@ -278,9 +280,9 @@ class TransferRequest(Struct, frozen=True, array_like=True, tag=12, gc=False):
 class MembersChange(Struct, frozen=True, array_like=True):
     """An idempotent membership change, which names each id at most once.
 
-    Most fields are as in ``Admin.change_members``. A ``target_size`` of None leaves it unchanged,
-    unless the change reduces the number of voters, which then becomes the target. ``keepers``,
-    unless None, become the only voters. ``metadata`` pairs names with new values, or with None to
+    Most fields are as in `Admin.change_members`. A `target_size` of None leaves it unchanged,
+    unless the change reduces the number of voters, which then becomes the target. `keepers`,
+    unless None, become the only voters. `metadata` pairs names with new values, or with None to
     delete them.
     """
 
@@ -294,10 +296,10 @@ class MembersChange(Struct, frozen=True, array_like=True):
 
 
 class ForwardedChange(Struct, frozen=True, array_like=True, tag=13):
-    """Asks the leader to change the members. ``name`` and ``attempt`` are as in TransferRequest.
+    """Asks the leader to change the members. `name` and `attempt` are as in TransferRequest.
 
-    This is a compare-and-swap: ``expected_change`` must name the latest requested change or this
-    one, and ``expected_index``, unless 0, must be the index of the configuration.
+    This is a compare-and-swap: `expected_change` must name the latest requested change or this
+    one, and `expected_index`, unless 0, must be the index of the configuration.
     """
 
     name: Name
@@ -310,7 +312,7 @@ class ForwardedChange(Struct, frozen=True, array_like=True, tag=13):
 class OperationReply(Struct, frozen=True, array_like=True, tag=14, gc=False):
     """The leader's reply to a TransferRequest or a ForwardedChange.
 
-    A successful transfer has no reply: the client sees the new leader instead. ``change`` names the
+    A successful transfer has no reply: the client sees the new leader instead. `change` names the
     latest change made, or the requested one if the leader's log contains it.
     """
 
@@ -330,9 +332,9 @@ Operation: TypeAlias = TransferRequest | ForwardedChange
 
 
 class Removal(Struct, frozen=True, array_like=True, tag=15, gc=False):
-    """A configuration that committed at or before ``index`` removed the receiver from the cluster.
+    """A configuration that committed at or before `index` removed the receiver from the cluster.
 
-    The receiver may never get that entry: removed members are sent no entries. ``term`` is the
+    The receiver may never get that entry: removed members are sent no entries. `term` is the
     sender's.
     """
 
@@ -341,9 +343,9 @@ class Removal(Struct, frozen=True, array_like=True, tag=15, gc=False):
 
 
 class Recovered(Struct, frozen=True, array_like=True, tag=16, gc=False):
-    """The leader of ``term`` confirms that the receiver has recovered in this ``memory_epoch``.
+    """The leader of `term` confirms that the receiver has recovered in this `memory_epoch`.
 
-    It has regained everything that it may have acknowledged earlier (``extensions.amnesia``).
+    It has regained everything that it may have acknowledged earlier (`extensions.amnesia`).
     """
 
     term: Term
@@ -351,13 +353,13 @@ class Recovered(Struct, frozen=True, array_like=True, tag=16, gc=False):
 
 
 class LogSurvey(Struct, frozen=True, array_like=True, tag=17, gc=False):
-    """Asks a peer for a LogSummary while there is no leader (``membership.bootstrap``)."""
+    """Asks a peer for a LogSummary while there is no leader (`membership.bootstrap`)."""
 
 
 class LogSummary(Struct, frozen=True, array_like=True, tag=18, gc=False):
     """The end of the sender's durable log, and the highest index that it knows to be committed.
 
-    ``recovering`` means that acknowledged entries may be missing; ``closed`` is as in ``Status``.
+    `recovering` means that acknowledged entries may be missing; `closed` is as in `Status`.
     """
 
     last_log_index: Index
@@ -368,11 +370,11 @@ class LogSummary(Struct, frozen=True, array_like=True, tag=18, gc=False):
 
 
 class Acknowledged(Struct, frozen=True, array_like=True, tag=19, gc=False):
-    """The receiver has acknowledged entry ``index``, of ``entry_term``, to the leader in ``term``.
+    """The receiver has acknowledged entry `index`, of `entry_term`, to the leader in `term`.
 
-    ``memory_epoch`` is the receiver's latest epoch known to the leader. A receiver that lacks that
-    entry, or is in an earlier epoch, is running from an old journal (``extensions.clones``). If
-    ``index`` is 0, only the epoch is checked.
+    `memory_epoch` is the receiver's latest epoch known to the leader. A receiver that lacks that
+    entry, or is in an earlier epoch, is running from an old journal (`extensions.clones`). If
+    `index` is 0, only the epoch is checked.
     """
 
     term: Term
@@ -392,7 +394,7 @@ class Greeting(Struct, frozen=True, array_like=True, tag=20, gc=False):
     commit_index: Index
 
 
-# --- application messages, which are not replicated (``_driver.datagrams``) -----------------------
+# --- application messages, which are not replicated (`_driver.datagrams`) -----------------------
 
 
 MAX_DATAGRAM_BYTES: Final = 16 * 1024
@@ -402,8 +404,8 @@ MAX_DATAGRAM_BYTES: Final = 16 * 1024
 class Datagram(Struct, frozen=True, array_like=True, gc=False):
     """One application message.
 
-    ``sender`` is the originating member, or ``LOCAL`` if that is the sender of the ``Datagrams``.
-    ``to`` asks the receiver to relay it to that member, or to ``ALL_MEMBERS``. If None, it is for
+    `sender` is the originating member, or `LOCAL` if that is the sender of the `Datagrams`.
+    `to` asks the receiver to relay it to that member, or to `ALL_MEMBERS`. If None, it is for
     the receiver.
     """
 
@@ -419,15 +421,15 @@ class Datagrams(Struct, frozen=True, array_like=True, tag=21):
     datagrams: tuple[Datagram, ...]
 
 
-# --- copies of the state (``_driver.state_transfer``)
+# --- copies of the state (`_driver.state_transfer`)
 # -----------------------------------------------
 
 
 @final
 class StateRequest(Struct, frozen=True, array_like=True, tag=40, gc=False):
-    """Asks for the receiver's state from ``offset`` on, if it has applied more than ``newer_than``.
+    """Asks for the receiver's state from `offset` on, if it has applied more than `newer_than`.
 
-    ``request`` is the same number for all chunks of one copy.
+    `request` is the same number for all chunks of one copy.
     """
 
     request: Count
@@ -437,7 +439,7 @@ class StateRequest(Struct, frozen=True, array_like=True, tag=40, gc=False):
 
 @final
 class StateChunk(Struct, frozen=True, array_like=True, tag=41, gc=False):
-    """A chunk of the sender's state at ``index`` (0 if it has none), of ``size`` bytes in all."""
+    """A chunk of the sender's state at `index` (0 if it has none), of `size` bytes in all."""
 
     request: Count
     index: Index
@@ -445,15 +447,15 @@ class StateChunk(Struct, frozen=True, array_like=True, tag=41, gc=False):
     offset: Count
     data: bytes
     metadata: tuple[tuple[Name, bytes], ...] = ()
-    """The cluster's metadata at ``index``. Only the first chunk has it."""
+    """The cluster's metadata at `index`. Only the first chunk has it."""
 
 
-# --- digests of the state (``_driver.corruption``) ------------------------------------------------
+# --- digests of the state (`_driver.corruption`) ------------------------------------------------
 
 
 @final
 class DigestRequest(Struct, frozen=True, array_like=True, tag=42, gc=False):
-    """The leader's request, in a numbered round, for the digest of the state at ``index``."""
+    """The leader's request, in a numbered round, for the digest of the state at `index`."""
 
     leader_term: Term
     round: Count
@@ -464,8 +466,8 @@ class DigestRequest(Struct, frozen=True, array_like=True, tag=42, gc=False):
 class DigestReply(Struct, frozen=True, array_like=True, tag=43, gc=False):
     """The sender's digest, or empty if it has none.
 
-    ``agreed_index`` is the latest index at which the sender's state matched another member's.
-    ``warns`` means that the sender knows of a problem, and so needs another verdict.
+    `agreed_index` is the latest index at which the sender's state matched another member's.
+    `warns` means that the sender knows of a problem, and so needs another verdict.
     """
 
     leader_term: Term
@@ -479,7 +481,7 @@ class DigestReply(Struct, frozen=True, array_like=True, tag=43, gc=False):
 class DigestVerdict(Struct, frozen=True, array_like=True, tag=44):
     """Which members have the cluster's state, and which are corrupt.
 
-    Without a winner, all are ``tied``. ``agreed_index`` is the lowest among the corrupt or tied.
+    Without a winner, all are `tied`. `agreed_index` is the lowest among the corrupt or tied.
     """
 
     leader_term: Term
@@ -541,14 +543,14 @@ AnyMessage: TypeAlias = Message | DriverMessage
 class Header(Struct, frozen=True, array_like=True):
     """What a member announces about itself. New fields go at the end and have defaults.
 
-    - ``cluster``: the id of its cluster, or "" before it has one.
-    - ``generation``: the number of forced recoveries; ``survivor`` names the latest, if known.
-    - ``release``: the number of its own release.
-    - ``can_apply``: False if it has stopped at an entry that it cannot apply.
-    - ``voter_priority``, ``is_volatile`` and ``switch_immediately``: from its ``Config``.
-    - ``app``: the name of its State; a keeper has none.
-    - ``upgrade``: the cluster's release and its own, if it offers to switch.
-    - ``is_draft``: whether it was started as a member of a draft.
+    - `cluster`: the id of its cluster, or "" before it has one.
+    - `generation`: the number of forced recoveries; `survivor` names the latest, if known.
+    - `release`: the number of its own release.
+    - `can_apply`: False if it has stopped at an entry that it cannot apply.
+    - `voter_priority`, `is_volatile` and `switch_immediately`: from its `Config`.
+    - `app`: the name of its State; a keeper has none.
+    - `upgrade`: the cluster's release and its own, if it offers to switch.
+    - `is_draft`: whether it was started as a member of a draft.
     """
 
     cluster: Name = ""
@@ -595,7 +597,7 @@ T = TypeVar("T", bound=Item)
 
 
 def fitting(items: Sequence[Item], limit: int) -> int:
-    """Return how many leading items fit in ``limit`` bytes, but at least 1."""
+    """Return how many leading items fit in `limit` bytes, but at least 1."""
     size = 0
     for position, item in enumerate(items):
         size += len(item.data) + ITEM_OVERHEAD
@@ -605,7 +607,7 @@ def fitting(items: Sequence[Item], limit: int) -> int:
 
 
 def batches(items: Sequence[T], limit: int) -> list[tuple[T, ...]]:
-    """Return the items in order, in groups of at most ``limit`` bytes."""
+    """Return the items in order, in groups of at most `limit` bytes."""
     groups = []
     while items:
         count = fitting(items, limit) if len(items) > 1 else 1

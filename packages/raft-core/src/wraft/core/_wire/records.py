@@ -1,7 +1,7 @@
 """The records of a member's journal, and their encoding.
 
 A record has a version (1 byte), the CRC-32 of all its other bytes (4 bytes, big-endian), then
-msgpack. Like messages, records encode as arrays: see ``messages``.
+msgpack. Like messages, records encode as arrays: see `messages`.
 """
 
 from typing import Final, TypeAlias, get_args
@@ -18,13 +18,13 @@ from wraft.core.errors import JournalDamaged, UnsupportedVersion
 class Incarnation(Struct, frozen=True, array_like=True, gc=False):
     """What a member must remember about its own restarts and lost records.
 
-    - ``memory_epoch``: how often its storage may have lost acknowledged records.
-    - ``recovering``: it has not yet recovered from the latest loss (``extensions.amnesia``).
-    - ``configuration_index``: lets a later start detect that the current configuration was lost.
-    - ``start``: numbers its starts, for transports that need that (``_journal.startup``).
-    - ``superseded``: another copy of this journal has been used (``extensions.clones``).
-    - ``nonces``: random identifiers of the latest starts, ending with this one.
-    - ``survivor``: the forced recovery from which it got its log (``membership.other_clusters``).
+    - `memory_epoch`: how often its storage may have lost acknowledged records.
+    - `recovering`: it has not yet recovered from the latest loss (`extensions.amnesia`).
+    - `configuration_index`: lets a later start detect that the current configuration was lost.
+    - `start`: numbers its starts, for transports that need that (`_journal.startup`).
+    - `superseded`: another copy of this journal has been used (`extensions.clones`).
+    - `nonces`: random identifiers of the latest starts, ending with this one.
+    - `survivor`: the forced recovery from which it got its log (`membership.other_clusters`).
     """
 
     memory_epoch: int = 0
@@ -36,8 +36,8 @@ class Incarnation(Struct, frozen=True, array_like=True, gc=False):
     survivor: str = ""
 
 
-class Identity(Struct, frozen=True, array_like=True, tag=0, gc=False):
-    """A journal's first record. If ``bootstraps`` is set, the second one bootstraps a cluster."""
+class IdentityRecord(Struct, frozen=True, array_like=True, tag=0, gc=False):
+    """A journal's first record. If `bootstraps` is set, the second one bootstraps a cluster."""
 
     sequence: int
     node_id: NodeId
@@ -47,9 +47,9 @@ class Identity(Struct, frozen=True, array_like=True, tag=0, gc=False):
 class Step(Struct, frozen=True, array_like=True, tag=1):
     """All changes from one step of the algorithm, persisted atomically.
 
-    The log is truncated from ``truncate_from`` (unless that is 0), then ``entries`` are appended.
-    Only a forced recovery may remove committed entries. Raft does not need ``commit_index`` to be
-    persisted, but it lets a member that restarts alone show its state. ``incarnation`` appears only
+    The log is truncated from `truncate_from` (unless that is 0), then `entries` are appended.
+    Only a forced recovery may remove committed entries. Raft does not need `commit_index` to be
+    persisted, but it lets a member that restarts alone show its state. `incarnation` appears only
     in synced records; None means unchanged.
     """
 
@@ -65,8 +65,8 @@ class Step(Struct, frozen=True, array_like=True, tag=1):
 class CheckpointRecord(Struct, frozen=True, array_like=True, tag=2):
     """Replaces all records before it.
 
-    ``snapshot`` is an encoded ``_consensus.log.Snapshot``. ``entries`` follow ``base_index``, of
-    ``base_term``; some of them may be part of the snapshot.
+    `snapshot` is an encoded `_consensus.log.Snapshot`. `entries` follow `base_index`, of
+    `base_term`; some of them may be part of the snapshot.
     """
 
     sequence: int
@@ -82,7 +82,7 @@ class CheckpointRecord(Struct, frozen=True, array_like=True, tag=2):
 
 
 class DigestRecord(Struct, frozen=True, array_like=True, tag=3):
-    """This member's ``Digest`` after entry ``index``, against which it checks its next replay."""
+    """This member's `Digest` after entry `index`, against which it checks its next replay."""
 
     sequence: int
     index: Index
@@ -90,7 +90,7 @@ class DigestRecord(Struct, frozen=True, array_like=True, tag=3):
     failed_count: int
 
 
-Record: TypeAlias = Identity | Step | CheckpointRecord | DigestRecord
+Record: TypeAlias = IdentityRecord | Step | CheckpointRecord | DigestRecord
 
 
 # --- bytes ----------------------------------------------------------------------------------------

@@ -8,7 +8,7 @@ import click
 from click.core import ParameterSource
 from msgspec.structs import asdict
 
-from wraft.cli.unstable.options import option
+from wraft.cli.options import option
 from wraft.node._cli.status import roles
 from wraft.node._cli.subcommand import (
     COUNT,

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import click
 
-from wraft.cli.unstable.options import option
+from wraft.cli.options import option
 from wraft.core import State
 from wraft.core.recovery import restore_backup
 from wraft.core.unstable import printable, releases_of
@@ -31,12 +31,18 @@ from wraft.node._cli.subcommand import (
     write_result,
 )
 from wraft.node._client.command_connection import call_member
-from wraft.node._data_directory import BackupFile, DataDirectory, Identity, default_name, write_file
+from wraft.node._data_directory import (
+    BackupFile,
+    DataDirectory,
+    MemberFile,
+    default_name,
+    write_file,
+)
 from wraft.node._errors import DataDirectoryRefused, NodeError
 from wraft.node._member.requests import TakeBackup
 from wraft.node._member.state_loader import load_state, locate_state
 from wraft.node._service.control_socket import describe_user
-from wraft.transport.common import new_member_id
+from wraft.transport.common import new_node_id
 
 
 @click.command(cls=Subcommand, writes=True)
@@ -84,10 +90,10 @@ def restore(
         )
     path = data_directory(options)
     saved = BackupFile.read(file)
-    node_id = new_member_id(name or default_name(path))
+    node_id = new_node_id(name or default_name(path))
     reference, _ = locate_state(state_name)
     state = _load_released(state_name) if promote else None
-    identity = Identity(node_id=node_id, cluster_name="restored", state=reference)
+    identity = MemberFile(node_id=node_id, cluster_name="restored", state=reference)
     logging.getLogger("wraft.core").addHandler(logging.NullHandler())  # It warns of a recovery.
     with closing(DataDirectory.open(path, create=True)) as directory:
         if directory.identity is not None:

@@ -8,7 +8,7 @@ from typing import Final
 import click
 from msgspec.structs import asdict
 
-from wraft.cli.unstable.options import Decorator, option
+from wraft.cli.options import Decorator, option
 from wraft.node._cli.subcommand import (
     InvalidArgument,
     Options,
@@ -25,7 +25,7 @@ from wraft.node._data_directory import write_file
 from wraft.node._member.requests import CreateToken, ListTokens, RevokeToken
 from wraft.node._service.rights import Rights
 from wraft.transport.common import Kind, new_key
-from wraft.transport.common.unstable import ClientToken
+from wraft.transport.common.client_token import ClientToken
 
 
 def _out_option(reader: str) -> Decorator:

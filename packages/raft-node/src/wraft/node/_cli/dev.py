@@ -11,8 +11,8 @@ from typing import Final
 
 import click
 
-from wraft.cli.unstable.options import Command, option
-from wraft.cli.unstable.watching import stop_on_signals, watch_files
+from wraft.cli.options import Command, option
+from wraft.cli.watching import stop_on_signals, watch_files
 from wraft.core.unstable import RELEASES
 from wraft.node._cli.subcommand import write_line
 from wraft.node._data_directory import DRAFTS

@@ -7,7 +7,7 @@ from typing import Any
 
 import click
 
-from wraft.cli.unstable.options import option
+from wraft.cli.options import option
 from wraft.node._cli.run import check_urls
 from wraft.node._cli.subcommand import (
     InvalidArgument,
@@ -28,7 +28,7 @@ from wraft.node._member.network import Network
 from wraft.node._member.requests import GetStatus
 from wraft.node._service.control_socket import LocalConnector
 from wraft.node._stuck_entry import StuckEntry, call_between_entries
-from wraft.transport.webrtc.unstable import address_with_token
+from wraft.transport.common.introducer_addresses import address_with_token
 
 
 @click.command(cls=Subcommand)

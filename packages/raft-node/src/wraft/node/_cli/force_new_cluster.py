@@ -20,7 +20,7 @@ from typing import Final, NamedTuple
 import click
 import msgspec
 
-from wraft.cli.unstable.options import option
+from wraft.cli.options import option
 from wraft.core import MsgpackDecoder, OperationRefused, is_keeper
 from wraft.core.recovery import Survivor, force_new_cluster, has_more_than, log_end, survey
 from wraft.node._cli.subcommand import (
@@ -34,7 +34,7 @@ from wraft.node._cli.subcommand import (
     write_line,
     write_notice,
 )
-from wraft.node._data_directory import APPLYING, DataDirectory, Identity
+from wraft.node._data_directory import APPLYING, DataDirectory, MemberFile
 from wraft.node._errors import DataDirectoryRefused
 from wraft.node._service.control_socket import describe_user
 from wraft.storage.sqlite import SqliteStorage
@@ -125,7 +125,7 @@ class StoppedMember(NamedTuple):
     """A stopped member whose data directory this process has locked."""
 
     directory: DataDirectory
-    identity: Identity
+    identity: MemberFile
 
     def storage(self) -> SqliteStorage:
         """Return the member's storage, which has not been loaded yet."""
@@ -166,7 +166,10 @@ def _describe_loss(survivor: Survivor) -> str:
 
 
 def _confirm() -> None:
-    """:raises InvalidArgument: the operator has not confirmed"""
+    """Ask the operator to confirm the recovery.
+
+    :raises InvalidArgument: the operator has not confirmed
+    """
     if not sys.stdin.isatty():
         raise InvalidArgument("nothing was changed: pass --yes, or run this command in a terminal")
     write_notice('Type "force" to continue:')

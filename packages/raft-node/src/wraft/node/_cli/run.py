@@ -10,8 +10,8 @@ from typing import Any
 
 import click
 
-from wraft.cli.unstable.open_files import raise_file_limit
-from wraft.cli.unstable.options import log_level_option, option
+from wraft.cli.open_files import raise_file_limit
+from wraft.cli.options import log_level_option, option
 from wraft.core import Config
 from wraft.node._cli.subcommand import (
     INTRODUCER_VARIABLE,
@@ -30,9 +30,9 @@ from wraft.node._member.network import DEFAULT_LISTEN, Network
 from wraft.node._member.state_loader import load_state
 from wraft.node._process import log
 from wraft.node._process.member_process import OPEN_FILES, Settings, run_member
-from wraft.transport.keeper.unstable import is_keeper_address
-from wraft.transport.tcp.unstable import parse_address
-from wraft.transport.webrtc.unstable import is_introducer_address
+from wraft.transport.common.introducer_addresses import is_introducer_address
+from wraft.transport.keeper import is_keeper_address
+from wraft.transport.tcp import parse_address
 
 
 def _timeout(text: str) -> float:
@@ -187,7 +187,10 @@ def _state_name(name: str | None, directory: Path) -> str:
 
 
 def check_urls(introducers: Iterable[str], keepers: Iterable[str]) -> None:
-    """:raises InvalidArgument: a value of `--introducer` or `--keeper` is malformed"""
+    """Check the addresses of introducers and keepers.
+
+    :raises InvalidArgument: a value of `--introducer` or `--keeper` is malformed
+    """
     for introducer in introducers:
         if not is_introducer_address(introducer):
             raise InvalidArgument(
@@ -201,7 +204,10 @@ def check_urls(introducers: Iterable[str], keepers: Iterable[str]) -> None:
 
 
 def _read_network(given: Mapping[str, Any]) -> Network:
-    """:raises InvalidArgument: the network options are incomplete or malformed"""
+    """Read the network options.
+
+    :raises InvalidArgument: the network options are incomplete or malformed
+    """
     introducers = given["introducer"] or os.environ.get(INTRODUCER_VARIABLE, "").split()
     check_urls(introducers, given["keeper"])
     network = Network(

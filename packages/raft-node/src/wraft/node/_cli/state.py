@@ -5,7 +5,7 @@ import sys
 import click
 import msgspec
 
-from wraft.cli.unstable.options import option
+from wraft.cli.options import option
 from wraft.node._cli.subcommand import (
     InvalidArgument,
     Options,

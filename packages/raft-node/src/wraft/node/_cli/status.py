@@ -150,7 +150,11 @@ def _summary(report: Report) -> Iterator[str]:
     for finding in examine_report(report):
         # A member that has stopped no longer knows the health of its cluster.
         if finding.is_problem and (report.status.error is None or finding.subject != "cluster"):
-            yield printable(finding.advice if finding.text == report.safety else f"{finding.text} {finding.advice}")
+            yield printable(
+                finding.advice
+                if finding.text == report.safety
+                else f"{finding.text} {finding.advice}"
+            )
 
 
 def _facts(report: Report) -> list[tuple[str, str]]:

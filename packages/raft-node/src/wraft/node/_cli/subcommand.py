@@ -10,7 +10,7 @@ from typing import Any, Final
 import click
 import msgspec
 
-from wraft.cli.unstable.options import (
+from wraft.cli.options import (
     Command,
     Decorator,
     combine,
@@ -25,12 +25,9 @@ from wraft.node._client.client import Client, Connector, connector
 from wraft.node._errors import ExitCode, NodeError, exit_code_of, name_of_error
 from wraft.node._service.control_socket import LocalConnector
 from wraft.transport.common import InvalidInvitationError
-from wraft.transport.common.unstable import (
-    NAME_DESCRIPTION,
-    ClientToken,
-    is_member_name,
-    parse_keys,
-)
+from wraft.transport.common.client_token import ClientToken
+from wraft.transport.common.cluster_key import parse_keys
+from wraft.transport.common.node_id import NAME_DESCRIPTION, is_member_name
 
 EXIT_CODES: Final = (
     "Exit codes: 0 success; 1 refused or failed, nothing was changed; 2 usage error; 3 no member "

@@ -67,8 +67,8 @@ from wraft.node._service.messages import (
     digest_of,
     encode,
 )
-from wraft.transport.common.unstable import ClientToken
-from wraft.transport.common.unstable.dialing import retry_delay
+from wraft.transport.common.client_token import ClientToken
+from wraft.transport.common.dialing import retry_delay
 
 C = TypeVar("C")
 T = TypeVar("T")
@@ -640,7 +640,7 @@ def connector(
     """
     # The transport is slow to import, and is not needed to reach a local member.
     from wraft.transport.common import ConnectionSettings  # noqa: PLC0415  see above
-    from wraft.transport.tcp.unstable import TcpClient  # noqa: PLC0415
+    from wraft.transport.tcp.client import TcpClient  # noqa: PLC0415
 
     # After a failover, all pending commands are resent in one burst.
     settings = ConnectionSettings(send_limit=16 * 2**20)
@@ -955,7 +955,7 @@ def _call_cancellable(
     call: Callable[[Callable[[], Coroutine[Any, Any, T]]], T],
     start: Callable[[], Coroutine[Any, Any, T]],
 ) -> T:
-    """Return ``call(start)``, and cancel the coroutine if the blocked caller is interrupted."""
+    """Return `call(start)`, and cancel the coroutine if the blocked caller is interrupted."""
     tasks: list[Any] = []
     is_abandoned = False
 

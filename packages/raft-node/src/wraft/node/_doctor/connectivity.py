@@ -23,18 +23,17 @@ from websockets.uri import parse_uri
 
 from wraft.node._doctor.finding import Finding
 from wraft.node._member.network import explain_refusal
-from wraft.transport.common import Durability, new_key, new_member_id
-from wraft.transport.common.unstable.dialing import loopback_address
-from wraft.transport.common.unstable.native import connect_websocket
-from wraft.transport.common.unstable.signalling import PROTOCOL, Rejection
-from wraft.transport.webrtc import IntroducerChanged, IntroducerState, TransportEvent
-from wraft.transport.webrtc.native import NativeTransport
-from wraft.transport.webrtc.unstable import (
+from wraft.transport.common import Durability, new_key, new_node_id
+from wraft.transport.common.dialing import loopback_address
+from wraft.transport.common.introducer_addresses import (
     address_for_room,
-    decode,
     is_broker_address,
     parse_broker_address,
 )
+from wraft.transport.common.native import connect_websocket
+from wraft.transport.common.signalling import PROTOCOL, Rejection, decode
+from wraft.transport.webrtc import IntroducerChanged, IntroducerState, TransportEvent
+from wraft.transport.webrtc.native import NativeTransport
 
 
 class StepFailed(Exception):
@@ -221,7 +220,7 @@ async def open_websocket(url: str) -> ClientConnection:
 async def enter_room(url: str) -> None:
     """Enter a new room, as a member does."""
     room = secrets.token_hex(32)
-    join = {"type": "join", "protocol": PROTOCOL, "room": room, "member": new_member_id()}
+    join = {"type": "join", "protocol": PROTOCOL, "room": room, "member": new_node_id()}
     websocket = await open_websocket(address_for_room(url, room))
     try:
         async with websocket, asyncio.timeout(_ROOM_TIMEOUT):
@@ -253,7 +252,7 @@ async def enter_room_at_broker(address: str) -> None:
 
     member = NativeTransport(address, new_key(Durability.DISK), on_event=on_event)
     try:
-        await member.start(new_member_id(), lambda _peer, _message: None, lambda _peers: None)
+        await member.start(new_node_id(), lambda _peer, _message: None, lambda _peers: None)
         async with asyncio.timeout(_BROKER_TIMEOUT):
             status = await changes.get()
     except TimeoutError:

@@ -33,7 +33,13 @@ from wraft.core.unstable import (
     releases_of,
     running_loop,
 )
-from wraft.node._data_directory import ADDRESSES, BackupFile, DataDirectory, Identity, default_name
+from wraft.node._data_directory import (
+    ADDRESSES,
+    BackupFile,
+    DataDirectory,
+    MemberFile,
+    default_name,
+)
 from wraft.node._errors import DataDirectoryRefused
 from wraft.node._member.bootstrap import bootstrap_cluster
 from wraft.node._member.network import Network, keeper_part, parts_of
@@ -44,8 +50,9 @@ from wraft.node._service.control_socket import REQUEST_GRACE, ControlServer
 from wraft.node._service.tokens import Tokens
 from wraft.node._stuck_entry import watch_applying
 from wraft.storage.sqlite import SqliteStorage
-from wraft.transport.common import CombinedTransport, cluster_name, new_member_id
-from wraft.transport.common.unstable import NAME_DESCRIPTION, is_member_name, kind_of, parse_keys
+from wraft.transport.common import CombinedTransport, cluster_name, new_node_id
+from wraft.transport.common.cluster_key import kind_of, parse_keys
+from wraft.transport.common.node_id import NAME_DESCRIPTION, is_member_name
 from wraft.transport.webrtc import MeshTransport
 
 if TYPE_CHECKING:
@@ -199,7 +206,7 @@ class Member(Generic[S_co]):
             storage = self._storage
             applying = None
             directory = None
-            identity = Identity(
+            identity = MemberFile(
                 node_id=self._new_id,
                 cluster_name=cluster_name(self._keys[-1]),
                 key_names=tuple(map(cluster_name, self._keys)),
@@ -415,7 +422,7 @@ def _new_id(node_id: NodeId | None, name: str | None, data_directory: Path | Non
             raise InvalidConfig("node_id cannot be combined with name: the id includes the name")
         return node_id
     if name is None:
-        return new_member_id("" if data_directory is None else default_name(data_directory))
+        return new_node_id("" if data_directory is None else default_name(data_directory))
     if not is_member_name(name):
         raise InvalidConfig(f"name is {name!r}, but must be {NAME_DESCRIPTION}")
-    return new_member_id(name)
+    return new_node_id(name)

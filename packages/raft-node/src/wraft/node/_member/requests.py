@@ -106,7 +106,10 @@ class Request(msgspec.Struct, Generic[Result], frozen=True, tag=True):
         return get_args(base)[0]
 
     def authorize(self, caller: Caller, /) -> None:
-        """:raises PermissionDenied: the caller's token does not allow this request"""
+        """Check that a client may make this request.
+
+        :raises PermissionDenied: the caller's token does not allow this request
+        """
         name = type(self).__name__
         if not self.for_admins:
             raise PermissionDenied(
@@ -468,7 +471,10 @@ _decode: Final = MsgpackDecoder(AnyRequest).decode
 
 
 def decode_request(data: bytes) -> Request[Any]:
-    """:raises RequestFailed: the data is not a known request"""
+    """Decode a request of the CLI.
+
+    :raises RequestFailed: the data is not a known request
+    """
     try:
         request: Request[Any] = _decode(data)
     except msgspec.DecodeError as error:

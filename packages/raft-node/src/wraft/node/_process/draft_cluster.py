@@ -19,8 +19,8 @@ from typing import Any, Final
 import click
 
 from wraft import core
-from wraft.cli.unstable.options import escape_controls
-from wraft.cli.unstable.watching import stop_on_signals
+from wraft.cli.options import escape_controls
+from wraft.cli.watching import stop_on_signals
 from wraft.core import Config, Node, RaftError, Refused, StateChecks, Stopped
 from wraft.core.errors import UnsupportedVersion
 from wraft.core.unstable import commands_of, queries_of

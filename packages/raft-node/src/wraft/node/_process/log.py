@@ -6,16 +6,15 @@ from typing import Any, Final
 
 import msgspec
 
-from wraft.cli.unstable.open_files import OpenFileReports
-from wraft.cli.unstable.options import escape_controls
+from wraft.cli.open_files import OpenFileReports
+from wraft.cli.options import escape_controls
 from wraft.core import events
 from wraft.core.unstable import printable
 from wraft.node._member.network import describe_keeper, explain_refusal, for_operator
 from wraft.transport import common as common_events
 from wraft.transport import webrtc as transport_events
-from wraft.transport.keeper import KeeperChanged, KeeperEvent
-from wraft.transport.keeper.unstable import is_keeper_address
-from wraft.transport.webrtc.unstable import RETRY_SOON
+from wraft.transport.common.signalling import RETRY_SOON
+from wraft.transport.keeper import KeeperChanged, KeeperEvent, is_keeper_address
 
 _NOISY: Final = ("aiortc", "aioice", "websockets", "asyncio", "filelock")
 """Libraries whose messages are logged only at WARNING and above."""

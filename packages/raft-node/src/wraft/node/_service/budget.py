@@ -6,7 +6,7 @@ from collections.abc import Coroutine, Generator
 from typing import Any, Final, TypeVar
 
 from wraft.core import Overloaded
-from wraft.transport.common.unstable.time_share import TimeShare
+from wraft.transport.common.time_share import TimeShare
 
 T = TypeVar("T")
 

@@ -56,7 +56,7 @@ from wraft.node._service.messages import (
 from wraft.node._service.queries import Queries
 from wraft.node._service.rights import ALL_RIGHTS, Caller, Rights, session_name
 from wraft.node._service.tokens import Tokens
-from wraft.transport.common.unstable import Admission, Verdict
+from wraft.transport.common.client_token import Admission, Verdict
 
 if TYPE_CHECKING:
     from wraft.transport.tcp import ClientConnection

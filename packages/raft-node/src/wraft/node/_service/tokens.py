@@ -24,7 +24,7 @@ from wraft.core import (
 )
 from wraft.core.unstable import check_number, check_type
 from wraft.node._service.rights import Rights
-from wraft.transport.common.unstable import Admission, ClientToken, Verdict, Verifier, new_token
+from wraft.transport.common.client_token import Admission, ClientToken, Verdict, Verifier, new_token
 
 _TIMEOUT: Final = 30.0
 """The default timeout of a change of the tokens, in seconds."""
@@ -108,7 +108,7 @@ class Tokens:
         :raises InvalidConfig: an argument is invalid, or `rights` grants nothing
         :raises OperationRefused: the tokens would exceed 64 KiB in total (about 400 tokens)
         """
-        from wraft.transport.tcp.unstable import verifier_of  # noqa: PLC0415  loads slowly
+        from wraft.transport.tcp.client import verifier_of  # noqa: PLC0415
 
         _check(rights, name, expires)
         text, end = new_token(), monotonic() + _limit(timeout)
@@ -145,10 +145,14 @@ class Tokens:
         records = self._records()
         new = _encode(record)
         now = min(record.created, max((record.created for record in records.values()), default=0.0))
-        ended = [record for record in records if records[record].verdict(now) is not Verdict.ACCEPTED]
+        ended = [
+            record for record in records if records[record].verdict(now) is not Verdict.ACCEPTED
+        ]
         ended.sort(key=lambda token_id: (not records[token_id].is_revoked, records[token_id].ends))
         revoked = sum(record.is_revoked for record in records.values())
-        sizes = {record: len(_PREFIX + record) + len(_encode(records[record])) for record in records}
+        sizes = {
+            record: len(_PREFIX + record) + len(_encode(records[record])) for record in records
+        }
         size = sum(sizes.values()) + len(_PREFIX + token_id) + len(new)
         values: dict[str, bytes | None] = {_PREFIX + token_id: new}
         for deleted, oldest in enumerate(ended):
@@ -177,7 +181,7 @@ class Tokens:
     ) -> None:
         """Revoke a token permanently, ending its connections and watches. Idempotent.
 
-        :param token_id: the 12 digits after ``wraft_`` in the token
+        :param token_id: the 12 digits after `wraft_` in the token
         :raises OperationRefused: there is no such token
         """
         await self.catch_up(timeout)
@@ -202,7 +206,11 @@ class Tokens:
         while True:
             try:
                 await self.catch_up(timeout)
-                left = {token_id: each for token_id, each in self._records().items() if not each.is_revoked}
+                left = {
+                    token_id: each
+                    for token_id, each in self._records().items()
+                    if not each.is_revoked
+                }
                 if not left:
                     return tuple(revoked)
                 if revoked and monotonic() >= end:
@@ -222,7 +230,9 @@ class Tokens:
         for token_id, record in records.items():
             data = _encode(replace(record, ends=min(record.ends, now), is_revoked=True))
             # A thief of the key can write a shorter form and fill the metadata. Delete that.
-            values[_PREFIX + token_id] = data if len(data) <= len(stored[_PREFIX + token_id]) else None
+            values[_PREFIX + token_id] = (
+                data if len(data) <= len(stored[_PREFIX + token_id]) else None
+            )
         by = f"{by or 'a program'} with token revoke"  # The log says only "changed".
         await self._node.admin.set_metadata(values, by=by, timeout=seconds)
 

@@ -1,6 +1,6 @@
 """The invariants of Raft, one class each, checked after every step of a history.
 
-``Invariants`` holds all of them for one history. This package may import all of ``wraft.core`` that
+`Invariants` holds all of them for one history. This package may import all of `wraft.core` that
 the simulator runs, but not the simulator.
 """
 
@@ -33,7 +33,7 @@ from wraft.testing._invariants.quorums import Quorums
 
 
 class Invariants:
-    """All invariants of one history. Each method raises ``InvariantViolated`` on a violation.
+    """All invariants of one history. Each method raises `InvariantViolated` on a violation.
 
     :param members: the running members, kept up to date by the caller
     :param durable: the durable state of all members and keepers, kept up to date by the caller
@@ -75,17 +75,17 @@ class Invariants:
             check(member, durable)
 
     def stepped(self, member: MemberView, output: Output) -> None:
-        """A member has taken a step. Call this before anything in ``output`` is executed."""
+        """A member has taken a step. Call this before anything in `output` is executed."""
         for check in self._stepped:
             check(member, output)
 
     def transmitted(self, durable: Durable, to: NodeId, message: Message) -> None:
-        """A member sends a message now; ``durable`` is the sender's durable state."""
+        """A member sends a message now; `durable` is the sender's durable state."""
         for check in self._transmitted:
             check(durable, to, message)
 
     def answered(self, durable: Durable, commit_index: Index, to: NodeId, reply: Message) -> None:
-        """A keeper replies to a member; ``durable`` and ``commit_index`` are what it has stored."""
+        """A keeper replies to a member; `durable` and `commit_index` are what it has stored."""
         for each in self.all:
             each.answered(durable, commit_index, to, reply)
 
@@ -95,7 +95,7 @@ class Invariants:
             each.cluster_forced(durable)
 
     def cloned(self, durable: Durable) -> None:
-        """A stopped member's storage was rolled back to the image ``durable``."""
+        """A stopped member's storage was rolled back to the image `durable`."""
         for each in self.all:
             each.cloned(durable)
 

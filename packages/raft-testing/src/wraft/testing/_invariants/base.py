@@ -1,6 +1,6 @@
 """The base class of invariants, and their views of a member's in-memory and durable state.
 
-An invariant observes every event in a history, and raises ``InvariantViolated`` on a violation.
+An invariant observes every event in a history, and raises `InvariantViolated` on a violation.
 """
 
 from collections.abc import Collection, Iterable, Mapping
@@ -21,7 +21,7 @@ class Durable:
     """The state described by a member's durable records, which is what survives a crash.
 
     The simulated storage updates it. It reads only the fields of the records and shares no code
-    with ``journal.records.restore``, so it can expose bugs there.
+    with `journal.records.restore`, so it can expose bugs there.
     """
 
     def __init__(self, node_id: NodeId) -> None:
@@ -32,7 +32,7 @@ class Durable:
         self.base_index: Index = 0
         self.base_term: Term = 0
         self.entries: list[Entry] = []
-        """The entries after ``base_index``."""
+        """The entries after `base_index`."""
         self.incarnation = Incarnation()
         self.last_index_ever: Index = 0
         """The highest last index, including entries that were lost later."""
@@ -112,7 +112,7 @@ class Durable:
         self.term, self.voted_for, self.incarnation = synced
 
     def image(self) -> "Durable":
-        """Copy the state, for ``restore``."""
+        """Copy the state, for `restore`."""
         image = Durable(self.node_id)
         image.restore(self)
         return image
@@ -134,7 +134,7 @@ class Durable:
 
 
 class MemberView(Protocol):
-    """A read-only view of a member's in-memory consensus state, implemented by ``Raft``."""
+    """A read-only view of a member's in-memory consensus state, implemented by `Raft`."""
 
     @property
     def node_id(self) -> NodeId: ...
@@ -198,19 +198,19 @@ class Invariant:
         """A member has started from its durable state."""
 
     def stepped(self, member: MemberView, output: Output) -> None:
-        """A member has taken a step. Nothing in ``output`` has been executed yet."""
+        """A member has taken a step. Nothing in `output` has been executed yet."""
 
     def transmitted(self, durable: Durable, to: NodeId, message: Message) -> None:
-        """A member sends a message now; ``durable`` is the sender's durable state."""
+        """A member sends a message now; `durable` is the sender's durable state."""
 
     def answered(self, durable: Durable, commit_index: Index, to: NodeId, reply: Message) -> None:
-        """A keeper replies to a member; ``durable`` and ``commit_index`` are what it has stored."""
+        """A keeper replies to a member; `durable` and `commit_index` are what it has stored."""
 
     def cluster_forced(self, durable: Durable) -> None:
-        """A new generation starts with this state (``wraft.core.recovery``)."""
+        """A new generation starts with this state (`wraft.core.recovery`)."""
 
     def cloned(self, durable: Durable) -> None:
-        """A stopped member's storage was rolled back to the image ``durable``."""
+        """A stopped member's storage was rolled back to the image `durable`."""
 
     def fail(self, message: str) -> InvariantViolated:
         """Return the exception to raise."""

@@ -1,6 +1,6 @@
 """The guarantees that clients rely on, checked against what they observed.
 
-Clients and state machines report to a ``ClientHistory``, which forwards to these invariants.
+Clients and state machines report to a `ClientHistory`, which forwards to these invariants.
 """
 
 from collections.abc import Sequence
@@ -14,15 +14,15 @@ from wraft.testing.linearizability._models import CounterModel
 class ExactlyOnce(Invariant):
     """An acknowledged command was applied once, with the result that its client got.
 
-    Source: thesis, section 6.3, and the guarantees of ``Node.propose``.
+    Source: thesis, section 6.3, and the guarantees of `Node.propose`.
 
     Each command has a unique name, and its result is its position in the total order of commands
-    (see ``Ledger``). Names and positions must therefore correspond one to one, and each result must
+    (see `Ledger`). Names and positions must therefore correspond one to one, and each result must
     match its command's position.
 
     A command with an unknown outcome may be applied later, or never. A command that was denied
     ("not applied") must never be applied. A restarted member applies all commands again; they must
-    get the same positions. All of this holds within a generation; see ``next_generation``.
+    get the same positions. All of this holds within a generation; see `next_generation`.
 
     """
 
@@ -97,9 +97,9 @@ class ExactlyOnce(Invariant):
 class LinearizableReads(Invariant):
     """A read sees all commands that were acknowledged, or seen by another read, before its call.
 
-    Source: thesis, section 6.4; ``Node.read`` promises it.
+    Source: thesis, section 6.4; `Node.read` promises it.
 
-    All commands of a simulated history have a common order (``ExactlyOnce``), so a read sees a
+    All commands of a simulated history have a common order (`ExactlyOnce`), so a read sees a
     prefix of it, and the length of that prefix says which.
 
     What a read must see is fixed when it is called, not when it returns. Concurrent reads may see
@@ -125,7 +125,7 @@ class LinearizableReads(Invariant):
     def replied(self, node_id: NodeId, expected: int, names: Sequence[int]) -> None:
         """A read has seen these commands.
 
-        :param expected: what ``called`` returned for it
+        :param expected: what `called` returned for it
         """
         seen = len(names)
         if seen < expected:
@@ -150,7 +150,7 @@ class Linearizability(Invariant):
     their results, and is checked once, at the end of a history.
 
     A command with an unknown outcome may be applied at any later time, or never. A search that
-    takes too long is inconclusive and does not count as a failure; see ``gave_up``.
+    takes too long is inconclusive and does not count as a failure; see `gave_up`.
 
     A write adds one to the length of the list and returns the new length; a read returns the
     length.
@@ -159,7 +159,10 @@ class Linearizability(Invariant):
     name = "linearizability"
 
     def __init__(self, length: int = 0) -> None:
-        """:param length: the length of the list when the history starts"""
+        """Start an empty history.
+
+        :param length: the length of the list when the history starts
+        """
         self.verdict: Verdict | None = None
         self._length = length
         self._recorder: Recorder[int, int] = Recorder()
@@ -167,7 +170,7 @@ class Linearizability(Invariant):
         self._known: set[object] = set()
 
     def called(self, call: object, node_id: NodeId, adds: int) -> None:
-        """A client of this member starts an operation, identified by ``call``."""
+        """A client of this member starts an operation, identified by `call`."""
         self._known.add(call)
         self._calls[call] = self._recorder.called(node_id, "list", adds)
 
@@ -208,7 +211,7 @@ class Linearizability(Invariant):
 class ClientHistory:
     """What the clients of one generation of a cluster have seen, and the invariants for it.
 
-    A forced recovery starts a new generation (``wraft.core.recovery``). Members of
+    A forced recovery starts a new generation (`wraft.core.recovery`). Members of
     the old generation, and their clients, may continue unaware of it. The invariants hold within
     each generation.
     """
@@ -223,7 +226,7 @@ class ClientHistory:
         self.reads.acknowledged(len(order))
 
     def next_generation(self, names: Sequence[int], agreed: int) -> "ClientHistory":
-        """Start the next generation; see ``ExactlyOnce.next_generation``."""
+        """Start the next generation; see `ExactlyOnce.next_generation`."""
         return ClientHistory(self.exactly_once.next_generation(names, agreed))
 
     def applied(self, node_id: NodeId, name: int, position: int) -> None:

@@ -12,7 +12,7 @@ from wraft.testing._invariants.logs import LeaderCompleteness
 class RecoveringMembers(Invariant):
     """A recovering member does not vote, and must first regain all it may have acknowledged.
 
-    Source: ``docs/explanation/durability.md``; ``wraft.core._consensus.extensions.amnesia``.
+    Source: `docs/explanation/durability.md`; `wraft.core._consensus.extensions.amnesia`.
 
     A member that may have lost records starts a new memory epoch. Any entry that was committed
     before then, by a leader of its term or an earlier one, may depend on its acknowledgement. These
@@ -101,7 +101,7 @@ def _has_vote(durable: Durable) -> bool:
 class KeeperSafety(Invariant):
     """Keepers vote once per term, retain committed entries, and are never wrongly accused.
 
-    Source: ``docs/explanation/keepers.md``.
+    Source: `docs/explanation/keepers.md`.
 
     A keeper must not repeat a vote even for the same id, since a clone may ask. The other
     invariants see the storage of a keeper as they see that of a member, so quorums include keepers.

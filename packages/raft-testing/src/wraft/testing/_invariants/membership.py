@@ -15,10 +15,10 @@ class ConfigurationSafety(Invariant):
     """Membership changes are incremental and made only once, and a removed member stays removed.
 
     Source: paper, section 6 (voters change through a joint configuration, whose majorities overlap
-    with those before and after it); thesis, section 4.2; ``change_members`` promises the rest.
+    with those before and after it); thesis, section 4.2; `change_members` promises the rest.
 
     Every configuration is compared with the one before it in the same log. Majorities overlap if
-    the voters stay the same, if a joint configuration has the old voters as ``outgoing``, and if
+    the voters stay the same, if a joint configuration has the old voters as `outgoing`, and if
     the new voters of a joint one stay. Each requested change has a name; once another change has
     followed it, that name must not appear again. A configuration keeps its predecessor's
     tombstones, and none of its own members has a tombstone. A departing voter must become a learner
@@ -158,7 +158,7 @@ class ConfigurationSafety(Invariant):
 def check_forced_cluster(before: Restored, after: Durable) -> None:
     """Check that a forced recovery kept the survivor's journal and added one configuration.
 
-    Source: ``wraft.core.recovery.force_new_cluster``.
+    Source: `wraft.core.recovery.force_new_cluster`.
 
     The journal keeps uncommitted entries, too, since they may be committed. The configuration
     starts a new generation; in the old one, votes and entries of the lost members would still

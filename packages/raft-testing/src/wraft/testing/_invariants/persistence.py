@@ -24,7 +24,7 @@ class DurableBeforeSend(Invariant):
     RPCs"; thesis, section 10.2.1: only a leader may send entries before it has stored them itself.
 
     Every message is compared with the sender's durable state at the moment of sending.
-    ``Send.after`` is not trusted.
+    `Send.after` is not trusted.
 
     A leader may send entries that are not durable yet, but its term must be; otherwise a crash
     allows a second leader of that term. A pre-vote request names a term that nobody has entered,

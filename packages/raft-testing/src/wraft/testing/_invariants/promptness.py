@@ -1,8 +1,8 @@
 """A leader sends new entries immediately, or after a short delay if a responsive quorum has them.
 
-Source: ``wraft.core._consensus.extensions.thrifty``. Without ``Config.thrifty_delay``, a leader
+Source: `wraft.core._consensus.extensions.thrifty`. Without `Config.thrifty_delay`, a leader
 sends everything that a peer's window allows. With it, the leader may delay an entry for at most
-``thrifty_delay``, and only while it forms a quorum with the peers that have been sent everything,
+`thrifty_delay`, and only while it forms a quorum with the peers that have been sent everything,
 not counting those that have been silent for two heartbeat intervals.
 
 Only steps are checked, so a late timer is not a violation. Only new entries may be delayed: peers

@@ -12,7 +12,7 @@ it.
 Votes and entries of learners, non-members and removed members never count towards a quorum. The
 check looks at durable entries instead of replies, which catches a leader that counts a reply twice
 or its own entry too early. Entries lost in a crash still count while the leader is unaware of the
-loss (``amnesia``).
+loss (`amnesia`).
 """
 
 from collections.abc import Collection
@@ -27,7 +27,7 @@ from wraft.testing._invariants.base import Durable, DurableStates, Invariant, Me
 def has_quorum(configuration: Configuration, members: Collection[NodeId]) -> bool:
     """Whether these members form a quorum.
 
-    This deliberately duplicates ``wraft.core._consensus.quorum``, to expose bugs there.
+    This deliberately duplicates `wraft.core._consensus.quorum`, to expose bugs there.
     """
     majorities = [voters for voters in (configuration.voters, configuration.outgoing) if voters]
     return bool(majorities) and all(

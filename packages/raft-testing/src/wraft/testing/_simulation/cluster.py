@@ -134,7 +134,7 @@ class SimulatedCluster:
             self.schedule.at(delay, self.start, name)
 
     def _bootstrap(self, voters: Sequence[NodeId], keepers: Sequence[NodeId]) -> None:
-        """Store the initial configuration. Keepers, if any, vote instead of ``voters``."""
+        """Store the initial configuration. Keepers, if any, vote instead of `voters`."""
         release = releases_of(self.members[voters[0]].program).own
         empty = Configuration(cluster=_CLUSTER, release=release)
         configuration = empty.with_members(keepers or voters, voters)
@@ -226,7 +226,7 @@ class SimulatedCluster:
         if self._few_sessions:
             member.max_clients = 1
         else:
-            # If a session also expired, a command could be applied twice: see ``QueueStorage``.
+            # If a session also expired, a command could be applied twice: see `QueueStorage`.
             member.queue_storage.lossy = self.profile.lossy_queues
         self.members[name] = member
         self._durable[name] = member.storage.durable
@@ -251,7 +251,7 @@ class SimulatedCluster:
         return self.config
 
     def add_new_member(self, delay: float, *, returning: NodeId | None = None) -> None:
-        """Start a brand-new member in ``delay`` seconds.
+        """Start a brand-new member in `delay` seconds.
 
         :param returning: a member that lost its storage, whose name the new member reuses
         """
@@ -308,7 +308,7 @@ class SimulatedCluster:
         del self._running[name]
 
     def restart_later(self, name: NodeId, delay: float) -> None:
-        """Start a stopped member in ``delay`` seconds, unless fault injection has ended by then."""
+        """Start a stopped member in `delay` seconds, unless fault injection has ended by then."""
         self.schedule.after(delay, self._restart, name)
 
     def _restart(self, name: NodeId) -> None:
@@ -394,7 +394,7 @@ class SimulatedCluster:
             raise self.violation
 
     def check(self, function: Callable[..., None], *arguments: object) -> None:
-        """Call a function, and save any ``InvariantViolated`` for ``run_next`` to raise."""
+        """Call a function, and save any `InvariantViolated` for `run_next` to raise."""
         try:
             function(*arguments)
         except InvariantViolated as violation:
@@ -409,7 +409,7 @@ class SimulatedCluster:
         if self._trace is not None:
             self._trace(f"{self.now:.6f} {event} " + " ".join(map(str, details)))
 
-    # --- what members report (see ``Environment``) ------------------------------------------------
+    # --- what members report (see `Environment`) ------------------------------------------------
 
     def send(self, sender: NodeId, to: NodeId, payload: bytes) -> bool:
         sent = self.network.send(sender, to, payload)

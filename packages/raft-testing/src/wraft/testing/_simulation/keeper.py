@@ -1,4 +1,4 @@
-"""A simulated keeper, which runs the real ``wraft.core._keeper`` on virtual time and can crash."""
+"""A simulated keeper, which runs the real `wraft.core._keeper` on virtual time and can crash."""
 
 from collections import deque
 from collections.abc import Callable
@@ -37,7 +37,7 @@ class SimulatedKeeper:
         """The storage, in the form in which the invariants see a member's."""
         self.incarnation = 0
         self.slow = False
-        """Writes take ``Profile.slow_write_delay``."""
+        """Writes take `Profile.slow_write_delay`."""
         self.forgetful = False
         """Forget the leader, which lets any member campaign. Safety must hold regardless."""
         self._schedule = schedule

@@ -1,7 +1,7 @@
 """The States of simulated members. They list every applied command, which exposes any error.
 
-``Ledger`` is the basic one, ``TimedLedger`` adds lease-style timers, and ``ContextLedger`` uses
-its context. ``programs`` has those for updates.
+`Ledger` is the basic one, `TimedLedger` adds lease-style timers, and `ContextLedger` uses
+its context. `programs` has those for updates.
 """
 
 from typing import ClassVar, Final
@@ -14,7 +14,7 @@ from wraft.testing._invariants.base import InvariantViolated
 
 
 class Append(Struct, frozen=True):
-    """Append ``name`` to the list. Names are unique, so that duplicates can be detected."""
+    """Append `name` to the list. Names are unique, so that duplicates can be detected."""
 
     name: int
 
@@ -35,7 +35,7 @@ class Ledger(Struct):
 
 
 class StainedLedger(Ledger):
-    """A ledger in which faults corrupt ``stain``. Every command updates it, to test repairs."""
+    """A ledger in which faults corrupt `stain`. Every command updates it, to test repairs."""
 
     stain: int = 0
 
@@ -58,7 +58,7 @@ class TimedLedger(Ledger):
     def apply(self, command: Append, context: Context) -> int:
         name = command.name
         if name < 0:
-            if -name in self.running:  # Otherwise it has fired twice, which ``names`` will show.
+            if -name in self.running:  # Otherwise it has fired twice, which `names` will show.
                 self.running.remove(-name)
         elif duration_of(name):
             self.running.append(name)
@@ -85,7 +85,7 @@ _REFUSED: Final = 0
 class ContextLedger(Ledger):
     """Every third command sets a timer, which appends the negative name. Some cancel a timer.
 
-    Violated guarantees of ``Context`` are recorded in ``broken`` instead of being raised, because
+    Violated guarantees of `Context` are recorded in `broken` instead of being raised, because
     an exception would only roll the command back.
     """
 

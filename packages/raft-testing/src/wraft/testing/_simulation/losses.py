@@ -1,16 +1,16 @@
 """When simulated members may lose data: a quorum must stay intact, and clones must be detected.
 
 **An intact quorum.** A member that lost records does not vote before a leader has brought it up to
-date (``wraft.core._consensus.extensions.amnesia``), and a clone never votes again. If that leaves
+date (`wraft.core._consensus.extensions.amnesia`), and a clone never votes again. If that leaves
 no majority, an operator has to decide what happens. The simulator therefore lets a member lose
 records only if the others form a quorum in every configuration that may be in force.
 
 A leader can still change the configuration before it learns of the loss, and then crash. A history
-that ends this way, with no electable leader, is not a failure; ``is_lost`` recognizes it.
+that ends this way, with no electable leader, is not a failure; `is_lost` recognizes it.
 
 **Clones.**
 Members count their starts here, and the simulated transports compare these counts as
-``docs/explanation/incarnations.md`` describes. A clone is detected in one of these ways:
+`docs/explanation/incarnations.md` describes. A clone is detected in one of these ways:
 
 - at its start, since the original was still running;
 - by a peer that knows a start which the clone's journal lacks;
@@ -80,7 +80,7 @@ class IntactQuorum:
             self._committed = raft.configuration_index
 
     def remains_without(self, name: NodeId) -> bool:
-        """Whether each configuration that may be in force has an intact quorum without ``name``."""
+        """Whether each configuration that may be in force has an intact quorum without `name`."""
         intact = self._intact() - {name}
         return all(is_quorum(configuration, intact) for configuration in self._may_be_in_force())
 

@@ -37,11 +37,11 @@ class Environment(Protocol):
     """The interface through which a member reaches its simulated cluster."""
 
     def send(self, sender: NodeId, to: NodeId, payload: bytes) -> bool:
-        """See ``Transport.send``."""
+        """See `Transport.send`."""
         ...
 
     def stepped(self, raft: Raft, inputs: Sequence[Input], output: Output) -> None:
-        """A member has taken a step. Nothing in ``output`` has been executed yet."""
+        """A member has taken a step. Nothing in `output` has been executed yet."""
         ...
 
     def pumped(self, name: NodeId) -> None:
@@ -116,7 +116,7 @@ class MemberClock:
         return self._schedule.now + self._offset
 
     def when(self, time: float) -> float:
-        """Return the virtual time at which this clock shows ``time``."""
+        """Return the virtual time at which this clock shows `time`."""
         return time - self._offset
 
     def jump(self, seconds: float) -> None:
@@ -124,7 +124,7 @@ class MemberClock:
 
 
 class SimulatedMember:
-    """A member across all its restarts. ``driver`` is None while it is stopped."""
+    """A member across all its restarts. `driver` is None while it is stopped."""
 
     def __init__(
         self,
@@ -154,7 +154,7 @@ class SimulatedMember:
         self.queue_storage = SimulatedQueueStorage()
         """Its queued commands, which survive restarts."""
         self.lost_commands: set[int] = set()
-        """The names of pending commands that a lossy ``queue_storage`` has lost."""
+        """The names of pending commands that a lossy `queue_storage` has lost."""
         self.queue: DurableQueue | None = None
         self.on_queue_result: Callable[[int, Any], None] = lambda _name, _result: None
         """Called with the name of a queued command, and its result or error."""
@@ -207,7 +207,7 @@ class SimulatedMember:
     # --- start and stop ---------------------------------------------------------------------------
 
     def start(self) -> Raft:
-        """Start from the journal. The member does nothing before the first ``tick``.
+        """Start from the journal. The member does nothing before the first `tick`.
 
         :raises InvariantViolated: the restored state is not the durable one
         """
@@ -252,7 +252,7 @@ class SimulatedMember:
     def stop(self, *, loses_records: bool = False) -> None:
         """Stop without warning, as a crash does.
 
-        :param loses_records: the storage also loses durable records; see ``SimulatedStorage.crash``
+        :param loses_records: the storage also loses durable records; see `SimulatedStorage.crash`
         """
         self.driver = None
         self._completed.clear()
@@ -337,7 +337,7 @@ class SimulatedMember:
             self.driver.request_snapshot()
 
     def submit(self, name: int, done: Callable[[Outcome | RaftError], None]) -> None:
-        """Propose to append ``name`` to the ledger. The member must be running."""
+        """Propose to append `name` to the ledger. The member must be running."""
         assert self.driver is not None
         command = self.own_ledger.command(name)
         data = self._machine.codec.encode_command(command)
@@ -347,7 +347,7 @@ class SimulatedMember:
             done(error)
 
     def enqueue(self, name: int) -> None:
-        """Append ``name`` to the ledger through the queue. The member must be running."""
+        """Append `name` to the ledger through the queue. The member must be running."""
         assert self.driver is not None
         assert self.queue is not None
         self.queue.add(self.own_ledger.command(name), partial(self.on_queue_result, name))
@@ -397,7 +397,7 @@ class _StorageOfIncarnation:
 
 
 class MemberTimer:
-    """Calls ``tick`` of one member at its deadline."""
+    """Calls `tick` of one member at its deadline."""
 
     __slots__ = ("_events", "_member", "_profile", "_schedule", "rng", "time")
 
@@ -405,7 +405,7 @@ class MemberTimer:
         self, member: SimulatedMember, schedule: Schedule, profile: Profile, events: RandomEvents
     ) -> None:
         self.time = inf
-        """When the timer fires, in virtual time, or ``inf`` if it is not set."""
+        """When the timer fires, in virtual time, or `inf` if it is not set."""
         self.rng = events.rng(f"timers.{member.node_id}")
         self._member = member
         self._schedule = schedule

@@ -49,7 +49,7 @@ class Network:
         the payload was sent
     :param peers_changed: called with a member and its connected peers, some time after a change
     :param is_paused: returns whether a member is paused
-    :param ask: called instead of ``deliver`` if the receiver is a keeper, with a reply callback
+    :param ask: called instead of `deliver` if the receiver is a keeper, with a reply callback
     """
 
     def __init__(
@@ -81,7 +81,7 @@ class Network:
         self._clones: Counter[NodeId] = Counter()
         """How often the storage of each member was replaced by an older image."""
         self._connected_clone: dict[Link, int] = {}
-        """The receiver's value in ``_clones`` when the sender last connected to it."""
+        """The receiver's value in `_clones` when the sender last connected to it."""
 
     # --- the true state ---------------------------------------------------------------------------
 
@@ -116,14 +116,14 @@ class Network:
         self._notify_later(sorted({member for link in links for member in link}))
 
     def heal(self) -> None:
-        """Unblock all links. Call it after ``RandomEvents.stop``, which ends all other faults."""
+        """Unblock all links. Call it after `RandomEvents.stop`, which ends all other faults."""
         self._blocked.clear()
         self._notify_later(sorted(self._running))
 
     # --- messages ---------------------------------------------------------------------------------
 
     def send(self, sender: NodeId, receiver: NodeId, payload: bytes, start: int = 0) -> bool:
-        """See ``Transport.send``.
+        """See `Transport.send`.
 
         :param start: if the sender is a keeper, the only incarnation that may receive the payload
         """
@@ -186,7 +186,7 @@ class Network:
             self.counts["lost"] += 1
 
     def _reaches_clone(self, packet: _Packet) -> bool:
-        """Whether a message arrives although one end may have become a clone; see ``clone``."""
+        """Whether a message arrives although one end may have become a clone; see `clone`."""
         sender, receiver, payload, clones, _ = packet
         if clones[1] != self._clones[receiver]:
             return False

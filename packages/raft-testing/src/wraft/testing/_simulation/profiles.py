@@ -1,6 +1,6 @@
 """Profiles describe a simulated history: its cluster, its faults, and how often each occurs.
 
-Each of the predefined ``PROFILES`` focuses on certain faults. ``python -m wraft.testing campaign``
+Each of the predefined `PROFILES` focuses on certain faults. `python -m wraft.testing campaign`
 cycles through those without keepers, and can run any profile by name.
 """
 
@@ -33,10 +33,10 @@ CHANGE_TIMEOUT: Final = 2.5
 """How long an operator waits for a membership change."""
 
 COMPARE_INTERVAL: Final = 0.15
-"""The ``Config.compare_interval`` of a profile in which members compare their states."""
+"""The `Config.compare_interval` of a profile in which members compare their states."""
 
 THRIFTY_DELAY: Final = 0.005
-"""The ``Config.thrifty_delay`` of a thrifty cluster."""
+"""The `Config.thrifty_delay` of a thrifty cluster."""
 
 NARROW_LIMITS: Final[dict[str, int]] = {
     "max_append_entries": 2,
@@ -45,7 +45,7 @@ NARROW_LIMITS: Final[dict[str, int]] = {
     "trailing_entries": 3,
     "snapshot_chunk_bytes": 60,
 }
-"""Limits so low that members reach them all the time; see ``Profile.narrow_limits``."""
+"""Limits so low that members reach them all the time; see `Profile.narrow_limits`."""
 
 SLOW_CLOCK: Final[dict[str, float]] = {"election_timeout": 3.0}
 """The election timeouts of a member with a slow clock."""
@@ -63,7 +63,7 @@ _CHECKED_ELSEWHERE: Final = frozenset(
 class Profile(Struct, frozen=True, kw_only=True):
     """The settings of a simulated history.
 
-    All times are in virtual seconds. ``..._every`` is the mean time between two faults or requests
+    All times are in virtual seconds. `..._every` is the mean time between two faults or requests
     of a kind; 0 means never. All other numbers are probabilities.
 
     :raises InvalidConfig: a value has the wrong type or is out of range
@@ -75,27 +75,27 @@ class Profile(Struct, frozen=True, kw_only=True):
     """The maximum number of extra members, which stay learners or replace other members."""
     config: Config = CONFIG
     narrow_limits: float = 0.5
-    """The cluster has ``NARROW_LIMITS``: few entries per message, and few messages in flight."""
+    """The cluster has `NARROW_LIMITS`: few entries per message, and few messages in flight."""
     thrifty: float = 0.3
-    """Leaders are thrifty; see ``Config.thrifty_delay``."""
+    """Leaders are thrifty; see `Config.thrifty_delay`."""
     established: float = 0.75
     """The cluster starts with all its voters instead of just its first member."""
 
     low_priority: float = 0.0
-    """A member has a lower ``Config.voter_priority``, as browser windows and phones do."""
+    """A member has a lower `Config.voter_priority`, as browser windows and phones do."""
 
     # Network
     delay: float = 0.004
     """Mean delay of a message in seconds."""
     slow: float = 0.0
-    """A message takes up to ``slow_delay`` seconds longer."""
+    """A message takes up to `slow_delay` seconds longer."""
     slow_delay: float = 1.5
     reorder: float = 0.0
     """A message may overtake earlier ones."""
     loss: float = 0.0
     duplicate: float = 0.0
     full: float = 0.0
-    """The transport rejects a message: ``send`` returns False."""
+    """The transport rejects a message: `send` returns False."""
     partition_every: float = 0.0
     partition_length: float = 1.2
     isolate_leader_every: float = 0.0
@@ -121,16 +121,16 @@ class Profile(Struct, frozen=True, kw_only=True):
     """A member restarts with a newer program, or by mistake with an older one."""
 
     corrupt_every: float = 0.0
-    """A member's state is corrupted. Use it with a ``Config.compare_interval``. If this is 0,
+    """A member's state is corrupted. Use it with a `Config.compare_interval`. If this is 0,
     no member may ever be reported as corrupt."""
     edit_every: float = 0.0
     """Some or all members restart with an unreleased edit, a new release, or an earlier one."""
 
     # Clocks and timers
     state_timers: bool = False
-    """The state has timers (``Context.call_later``). Unless clocks jump, none expires early."""
+    """The state has timers (`Context.call_later`). Unless clocks jump, none expires early."""
     state_context: bool = False
-    """The state uses its ``Context``, sets timers and refuses commands. Each time a member starts,
+    """The state uses its `Context`, sets timers and refuses commands. Each time a member starts,
     it gets a new wall clock, which may be wrong by years."""
     timer_late: float = 0.002
     """Mean delay of timers in seconds."""
@@ -147,7 +147,7 @@ class Profile(Struct, frozen=True, kw_only=True):
     # Storage
     lossy_storage: float = 0.0
     """A storage can lose its newest records in a crash, except synced ones. Use it with
-    ``torn_writes=0``."""
+    `torn_writes=0`."""
     asynchronous_storage: float = 0.7
     """Writes take time. Otherwise they complete immediately, as in localStorage."""
     write_delay: float = 0.003
@@ -155,7 +155,7 @@ class Profile(Struct, frozen=True, kw_only=True):
     slow_storage_length: float = 1.0
     slow_write_delay: float = 0.25
     stalled_storage_every: float = 0.0
-    """Writes hang for about ``slow_storage_length``, which is longer than an election timeout."""
+    """Writes hang for about `slow_storage_length`, which is longer than an election timeout."""
     full_storage_every: float = 0.0
     """A storage rejects writes. Its member stops, and restarts when there is space again."""
     bit_flip_every: float = 0.0
@@ -492,7 +492,7 @@ _PROFILES: Final = (
         config=replace(CONFIG, replacement_timeout=0.1),
     ),
     # Members restart from older images of their storage, under the conditions that
-    # ``docs/reference/limits.md`` requires: the original has stopped, nobody counts its
+    # `docs/reference/limits.md` requires: the original has stopped, nobody counts its
     # vote any more, the clone is detected before it could vote or follow a leader older than the
     # original's, and enough other members have lost nothing.
     Profile(
@@ -695,7 +695,7 @@ _BY_NAME: Final = (
         config=replace(CONFIG, trailing_entries=0),
     ),
 )
-"""These run only by name, because adding one to ``_PROFILES`` would change each seed's history."""
+"""These run only by name, because adding one to `_PROFILES` would change each seed's history."""
 
 _CORRUPTION: Final = Profile(
     name="corruption",
@@ -749,7 +749,7 @@ PROFILES: Final[dict[str, Profile]] = {
 def profile_of(seed: int) -> Profile:
     """Return a seed's default profile, cycling through those without keepers or a context.
 
-    :raises InvalidConfig: ``seed`` is not a whole number
+    :raises InvalidConfig: `seed` is not a whole number
     """
     check_type("seed", seed, int, "a whole number")
     return _PROFILES[seed % len(_PROFILES)]

@@ -102,7 +102,10 @@ EDITS: Final = (EarlyEdit, LateEdit)
 
 
 def check_payments(member: NodeId, ledger: FirstProgram) -> None:
-    """:raises InvariantViolated: edited code has applied a command, or an amount is wrong"""
+    """Check a member's ledger for the effects of unreleased code.
+
+    :raises InvariantViolated: edited code has applied a command, or an amount is wrong
+    """
     if ledger.names and isinstance(ledger, EDITS):
         raise InvariantViolated("releases", f"{member} applies commands with unreleased code")
     for name, amount in zip(ledger.names, ledger.amounts, strict=False):
@@ -112,7 +115,7 @@ def check_payments(member: NodeId, ledger: FirstProgram) -> None:
 
 @cache
 def save_releases() -> None:
-    """Give the programs what ``wraft release`` would save, without files. The first has nothing."""
+    """Give the programs what `wraft release` would save, without files. The first has nothing."""
     first, second, third = map(_release_of, PROGRAMS)
     _save(SecondProgram, {first: FirstProgram, second: SecondProgram})
     _save(LateEdit, {first: FirstProgram, second: SecondProgram})

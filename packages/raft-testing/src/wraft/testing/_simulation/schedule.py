@@ -1,9 +1,9 @@
 """Virtual time and random events, in an order that depends only on the seed.
 
 Random events are faults, and requests from clients and operators. Each has a name made of its kind
-and number (``crash.3``, ``lost.a.b.17``), and its own random generator, seeded from the history's
+and number (`crash.3`, `lost.a.b.17`), and its own random generator, seeded from the history's
 seed and that name. An event can therefore be omitted while the others stay the same, as far as the
-changed history allows. ``wraft.testing._campaign`` uses this to shrink failures.
+changed history allows. `wraft.testing._campaign` uses this to shrink failures.
 """
 
 from collections.abc import Callable, Collection
@@ -16,7 +16,7 @@ from typing import Any
 class Schedule:
     """A queue of events ordered by time. Simultaneous events run in the order they were added.
 
-    Only ``run_next`` advances ``now``. Events cannot be cancelled, so an event that may be stale
+    Only `run_next` advances `now`. Events cannot be cancelled, so an event that may be stale
     must check for that when it runs.
     """
 
@@ -29,11 +29,11 @@ class Schedule:
 
     @property
     def next_time(self) -> float:
-        """The time of the next event; ``inf`` if there is none."""
+        """The time of the next event; `inf` if there is none."""
         return self._events[0][0] if self._events else inf
 
     def at(self, time: float, action: Callable[..., None], *arguments: Any) -> None:
-        """Call ``action`` at ``time``, or as soon as possible if that time has passed."""
+        """Call `action` at `time`, or as soon as possible if that time has passed."""
         self._count += 1
         heappush(self._events, (max(time, self.now), self._count, action, arguments))
 
@@ -42,7 +42,7 @@ class Schedule:
         heappush(self._events, (self.now + delay, self._count, action, arguments))
 
     def run_next(self) -> None:
-        """Advance ``now`` to the next event and run it.
+        """Advance `now` to the next event and run it.
 
         :raises IndexError: the schedule is empty
         """
@@ -86,9 +86,9 @@ class RandomEvents:
         return Random(f"{self._seed} {name}")
 
     def repeat(self, kind: str, mean: float, action: Callable[[Random], None]) -> None:
-        """Call ``action`` at random times until ``stop``, each time with its own generator.
+        """Call `action` at random times until `stop`, each time with its own generator.
 
-        :param kind: the events are called ``kind.1``, ``kind.2`` and so on
+        :param kind: the events are called `kind.1`, `kind.2` and so on
         :param mean: mean number of seconds between events, or 0 for no events
         """
         if not mean:

@@ -6,7 +6,13 @@ from random import Random
 from typing import NamedTuple
 
 from wraft.core import NodeId
-from wraft.core._wire.records import CheckpointRecord, DigestRecord, Identity, Step, decode_record
+from wraft.core._wire.records import (
+    CheckpointRecord,
+    DigestRecord,
+    IdentityRecord,
+    Step,
+    decode_record,
+)
 from wraft.core.interfaces import Journal
 from wraft.testing._invariants.base import Durable
 from wraft.testing._simulation.schedule import Schedule
@@ -29,7 +35,7 @@ class StorageImage(NamedTuple):
 
 
 class SimulatedStorage:
-    """One member's journal across all its restarts, with the write methods of a ``Storage``.
+    """One member's journal across all its restarts, with the write methods of a `Storage`.
 
     :param rng: decides what survives a crash
     """
@@ -44,17 +50,17 @@ class SimulatedStorage:
     ) -> None:
         self.records: list[bytes] = []
         self.durable = Durable(node_id)
-        """The state that ``records`` describe."""
+        """The state that `records` describe."""
         self.delay: Callable[[], float] | None = None
         """Returns the seconds until a record is durable. If None, records are durable before
-        ``append`` returns, as in localStorage."""
+        `append` returns, as in localStorage."""
         self.may_tear = may_tear
         self.lossy = False
         """A crash can lose the newest durable records, but no synced record."""
         self.slow = False
         self.stalled = False
         self.full = False
-        """Every write fails until the next ``load``."""
+        """Every write fails until the next `load`."""
         self.flipped: tuple[int, bytes] | None = None
         """The position and original content of the record with a flipped bit."""
         self.unclean_shutdown = False
@@ -141,14 +147,14 @@ class SimulatedStorage:
         if isinstance(decoded, Step):
             self.durable.add(decoded)
         else:
-            assert isinstance(decoded, Identity | DigestRecord)
+            assert isinstance(decoded, IdentityRecord | DigestRecord)
 
     # --- crashes ----------------------------------------------------------------------------------
 
     def crash(self, *, loses_records: bool = False) -> None:
         """Drop the pending records, except for a random prefix, which silently becomes durable.
 
-        :param loses_records: also lose some durable records, and report it at the next ``load``
+        :param loses_records: also lose some durable records, and report it at the next `load`
         """
         self._crashes += 1
         self._drop_pending()
@@ -234,7 +240,7 @@ class SimulatedStorage:
         return "the checkpoint" if position == _CHECKPOINT else f"record {position + 1} "
 
     def repair(self) -> None:
-        """Undo ``flip_bit``."""
+        """Undo `flip_bit`."""
         if self.flipped is not None:
             self._put(*self.flipped)
             self.flipped = None
@@ -247,7 +253,7 @@ class SimulatedStorage:
 
 
 class SimulatedQueueStorage:
-    """A ``QueueStorage`` in memory, which outlives its member."""
+    """A `QueueStorage` in memory, which outlives its member."""
 
     def __init__(self) -> None:
         self.lossy = False
@@ -266,7 +272,7 @@ class SimulatedQueueStorage:
         self._changes.append((number, self._records.pop(number)))
 
     def take_back(self, count: int) -> list[int]:
-        """Undo the last ``count`` changes, and return the numbers of the records that are lost."""
+        """Undo the last `count` changes, and return the numbers of the records that are lost."""
         lost = []
         for number, record in reversed(self._changes[len(self._changes) - count :]):
             if record is None:

@@ -36,7 +36,7 @@ class ClusterStuck(Exception):
 
 
 class SimulatedWorld:
-    """One history, which can be run once. See ``SimulatedCluster`` for the parameters."""
+    """One history, which can be run once. See `SimulatedCluster` for the parameters."""
 
     def __init__(
         self,
@@ -317,7 +317,7 @@ STEPS = 400
 class SimulationFailed(AssertionError):
     """A history broke an invariant. The message includes the command that repeats it.
 
-    ``world`` is the state at that moment, and ``invariant`` the name of the broken invariant.
+    `world` is the state at that moment, and `invariant` the name of the broken invariant.
     """
 
     def __init__(
@@ -360,16 +360,16 @@ def simulate(
 ) -> SimulatedWorld:
     """Simulate a cluster under random faults, checking Raft's invariants at every step.
 
-    After ``steps`` steps the faults end, and the cluster must recover and serve its clients. The
+    After `steps` steps the faults end, and the cluster must recover and serve its clients. The
     same arguments always produce the same history. Returns the world in its final state.
 
     :param profile: which faults occur. Defaults to a predefined profile selected by the seed
     :param steps: the number of steps during which faults are injected
     :param trace: called with a line of text for every event
-    :param only: the names of the random events that may occur (see ``RandomEvents``), or None for
+    :param only: the names of the random events that may occur (see `RandomEvents`), or None for
         all
     :raises SimulationFailed: the history violated an invariant
-    :raises InvalidConfig: an argument has the wrong type, or ``steps`` is not positive
+    :raises InvalidConfig: an argument has the wrong type, or `steps` is not positive
     """
     check_type("seed", seed, int, "a whole number")
     check_type("profile", profile, Profile | None, "a Profile, like those in PROFILES")

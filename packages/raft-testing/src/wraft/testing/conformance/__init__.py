@@ -1,4 +1,4 @@
-"""Test suites for your own ``Storage``, ``Transport`` and ``State``.
+"""Test suites for your own `Storage`, `Transport` and `State`.
 
 Subclass a suite in a test file, and define how your object is created. pytest needs anyio's
 plugin to run the tests. Tests whose hooks are not defined are skipped with a message naming them.

@@ -59,7 +59,7 @@ _alarm = _Alarm()
 
 @contextmanager
 def interrupted_after(seconds: float, name: str) -> Iterator[None]:
-    """Interrupt the call ``name`` if it blocks the thread, where the platform has alarms."""
+    """Interrupt the call `name` if it blocks the thread, where the platform has alarms."""
     if (
         sys.platform in ("win32", "emscripten")
         or threading.current_thread() is not threading.main_thread()
@@ -83,7 +83,7 @@ def interrupted_after(seconds: float, name: str) -> Iterator[None]:
 
 
 async def returned(call: Awaitable[T], name: str, seconds: float) -> T:
-    """Await the call ``name``.
+    """Await the call `name`.
 
     :raises AssertionError: it did not return in time
     """
@@ -93,7 +93,7 @@ async def returned(call: Awaitable[T], name: str, seconds: float) -> T:
 
 
 async def shut_down(part: object, method: Callable[[], Awaitable[None]], seconds: float) -> None:
-    """Call ``close`` or ``stop`` in a task of its own, as a member does.
+    """Call `close` or `stop` in a task of its own, as a member does.
 
     :raises AssertionError: it did not return in time
     """

@@ -18,7 +18,7 @@ MEMBERS = FOUNDER, SECOND, THIRD = "5" * 16, "2" * 16, "8" * 16
 """The founder is never restarted, because the others may know only its address."""
 
 STARTS = 9
-"""How often ``Cluster.exercise`` starts a member."""
+"""How often `Cluster.exercise` starts a member."""
 
 Parts = Callable[[NodeId], Awaitable[tuple[Storage, Transport]]]
 """Returns the parts for one start of a member."""

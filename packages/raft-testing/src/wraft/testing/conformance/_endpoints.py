@@ -67,7 +67,7 @@ class Endpoint:
         deliver: Callable[[NodeId, bytes], None],
         peers_changed: Callable[[frozenset[NodeId]], None],
     ) -> None:
-        """Stand in for ``Transport.start``."""
+        """Stand in for `Transport.start`."""
         self.on_payload, self.on_peers = deliver, peers_changed
         await self.connect()
 
@@ -227,9 +227,9 @@ class Endpoints:
         self.faults: list[str] = []
         """The calls that violated the interface."""
         self.sending = 0
-        """How many calls of ``send`` are in progress."""
+        """How many calls of `send` are in progress."""
         self.accepted: dict[tuple[NodeId, NodeId, int], bool] = {}
-        """Whether ``send`` has ever returned True, by sender, receiver and hash of the payload."""
+        """Whether `send` has ever returned True, by sender, receiver and hash of the payload."""
         self.nonces: defaultdict[NodeId, list[str]] = defaultdict(list)
         self._unused = list(transports)
 

@@ -19,7 +19,7 @@ _WIPED = "Does a checkpoint remove records that follow it in the same batch?"
 
 
 class Hooks(Protocol):
-    """The part of ``StorageConformance`` that gives access to a medium."""
+    """The part of `StorageConformance` that gives access to a medium."""
 
     timeout: float
 
@@ -36,7 +36,10 @@ class Write(NamedTuple):
     sync: bool = False
 
     def submit(self, storage: Storage, done: Done) -> None:
-        """:raises AssertionError: the storage did not accept the call"""
+        """Pass this write to a storage.
+
+        :raises AssertionError: the storage did not accept the call
+        """
         name = "checkpoint" if self.is_checkpoint else "append"
         options = {} if self.is_checkpoint else {"sync": self.sync}
         try:
@@ -59,14 +62,14 @@ class Medium:
         self.writes: list[Write] = []
         """The writes to the current storage."""
         self.answers: list[Exception | None] = []
-        """The argument of each call of ``done`` for these writes."""
+        """The argument of each call of `done` for these writes."""
         self._faults: list[str] = []
         self._suite = suite
         self._may_be_locked = may_be_locked
         self._storages: list[Storage] = []
         self._closing = False
         self._closed_writes = 0
-        """How many writes preceded a ``close`` that has returned."""
+        """How many writes preceded a `close` that has returned."""
 
     async def __aenter__(self) -> Self:
         try:
@@ -130,7 +133,7 @@ class Medium:
         await self.start()
 
     async def close(self, last_writes: Sequence[Write] = ()) -> None:
-        """Close the storage, in the same turn of the event loop as ``last_writes``."""
+        """Close the storage, in the same turn of the event loop as `last_writes`."""
 
         async def close() -> None:
             for write in last_writes:
@@ -160,7 +163,7 @@ class Medium:
         expect_prefix(await self.start(), before, writes, acknowledged)
 
     async def verify_after_crash(self) -> None:
-        """Like ``verify``, with a crash. Remove a torn record, as a member does."""
+        """Like `verify`, with a crash. Remove a torn record, as a member does."""
         before, writes, acknowledged = self.journal, self.writes, self.acknowledged
         await self.restart_after_crash()
         self.recover(before, writes, acknowledged)
@@ -195,7 +198,7 @@ class Medium:
         self.write(Write(record, is_checkpoint=True), done)
 
     def write(self, write: Write, then: Done | None = None) -> None:
-        """Write without waiting, and check how ``done`` is called."""
+        """Write without waiting, and check how `done` is called."""
         number, answers, thread = len(self.writes), self.answers, threading.get_ident()
         self.writes.append(write)
         is_answered = False
@@ -232,7 +235,7 @@ class Medium:
             write.submit(self.storage, done)
 
     async def answered(self) -> list[Exception | None]:
-        """Wait until ``done`` was called for every write. A long queue may take its time."""
+        """Wait until `done` was called for every write. Each has its own timeout."""
         while len(self.answers) < len(self.writes):
             await self._next_answer()
         await turns()

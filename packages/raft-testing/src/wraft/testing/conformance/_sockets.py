@@ -12,7 +12,7 @@ _MAX_READ = 3
 """Bytes. This splits any prefix that is long enough for the length of a payload."""
 
 _MAX_HOLD = 5.0
-"""Seconds. A correct ``stop`` may wait for its connections to close."""
+"""Seconds. A correct `stop` may wait for its connections to close."""
 
 _owner: ContextVar[object] = ContextVar("owner", default=None)
 """The transport that started the current task or callback."""

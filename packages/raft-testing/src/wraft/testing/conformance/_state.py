@@ -1,4 +1,4 @@
-"""Conformance tests for ``State``."""
+"""Conformance tests for `State`."""
 
 from collections.abc import Callable, Sequence
 from contextlib import suppress
@@ -10,7 +10,7 @@ import msgspec
 
 from wraft.core import Call, Context
 from wraft.core._commands.dispatch import types_of_apply
-from wraft.core._protection.shared_globals import Sharing
+from wraft.core._protection.shared_globals import AliasGuard
 from wraft.core._release import rules
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._values.digest import digest_of
@@ -24,14 +24,14 @@ from wraft.core.interfaces import SnapshotState, State
 from wraft.testing._replica import Replica
 
 Outcome: TypeAlias = tuple[str, Any]
-"""Whether ``apply`` returned or raised, and what."""
+"""Whether `apply` returned or raised, and what."""
 
 _TIMERS_AT_THE_END: Final = 20
 """A limit, because a timer can keep setting itself forever."""
 
 
 class StateConformance:
-    """The conformance suite for a ``State``.
+    """The conformance suite for a `State`.
 
     For example::
 
@@ -42,8 +42,8 @@ class StateConformance:
             def commands(self) -> Sequence[Increment]:
                 return [Increment(1), Increment(-5), Increment(2**40)]
 
-    ``check_state`` runs it in one call. The suite runs in one process, so it cannot find results
-    that depend on ``hash``, which differs between processes.
+    `check_state` runs it in one call. The suite runs in one process, so it cannot find results
+    that depend on `hash`, which differs between processes.
     """
 
     def make(self) -> State:
@@ -58,7 +58,7 @@ class StateConformance:
         raise NotImplementedError("define some commands: def commands(self) -> Sequence[Command]")
 
     def sender(self, number: int) -> str:
-        """Return ``Context.sender`` for the command at index ``number`` in ``commands``.
+        """Return `Context.sender` for the command at index `number` in `commands`.
 
         Commands are one second apart. Timers fire only in the nondeterminism test; for the other
         tests, list the timers' commands explicitly, with the sender "".
@@ -67,7 +67,7 @@ class StateConformance:
         return "" if isinstance(command, Call) and command.__command__.timer_only else "me"
 
     def encode(self, state: State) -> bytes:
-        """Return the content of a state: its own ``snapshot`` if it has one, or else its fields."""
+        """Return the content of a state: its own `snapshot` if it has one, or else its fields."""
         if isinstance(state, SnapshotState):
             return state.snapshot()
         try:
@@ -157,7 +157,9 @@ class StateConformance:
     def test_the_commands_change_the_state(self) -> None:
         """Otherwise the other tests would prove nothing."""
         state = self.make()
-        outcomes = [self._apply(state, command, number) for number, command in enumerate(self._decoded())]
+        outcomes = [
+            self._apply(state, command, number) for number, command in enumerate(self._decoded())
+        ]
         errors = "".join(f"; one raised {what}" for how, what in outcomes if how == "raised")
         assert self.encode(state) != self.encode(self.make()), (
             f"the commands have no effect{errors}"
@@ -215,11 +217,11 @@ class StateConformance:
         return self.commands()  # Only once, because each call draws new ids.
 
     @cached_property
-    def _sharing(self) -> Sharing:
-        return Sharing(self.make())
+    def _alias_guard(self) -> AliasGuard:
+        return AliasGuard(self.make())
 
     def _fields(self, state: State) -> bytes | None:
-        """Encode the fields without the State's own ``snapshot``, if msgspec can."""
+        """Encode the fields without the State's own `snapshot`, if msgspec can."""
         with suppress(TypeError):
             return msgspec.msgpack.encode(state)
         return None
@@ -265,16 +267,16 @@ class StateConformance:
         now = 1_800_000_000.0 + number
         context = Context(self.sender(number), now, number, 1 + number * 1000)
         try:
-            return "returned", self._sharing.apply_function(state)(command, context)
+            return "returned", self._alias_guard.apply_function(state)(command, context)
         except Exception as error:  # noqa: BLE001 - the state may raise anything
             return "raised", f"{type(error).__name__}: {error}"
 
 
 def check_state(make: Callable[[], Any], *commands: Any) -> None:
-    """Run all tests of ``StateConformance``: ``check_state(Items, Items.add("milk"))``.
+    """Run all tests of `StateConformance`: `check_state(Items, Items.add("milk"))`.
 
     :param make: the class of the State, or a function that returns a new one
-    :param commands: see ``StateConformance.commands``. Their sender is "me", or a timer
+    :param commands: see `StateConformance.commands`. Their sender is "me", or a timer
     :raises AssertionError: a test has failed
     """
 

@@ -1,4 +1,4 @@
-"""Conformance tests for ``Storage``, including storages that lose records in a crash."""
+"""Conformance tests for `Storage`, including storages that lose records in a crash."""
 
 import re
 import secrets
@@ -25,11 +25,11 @@ from wraft.testing.conformance._waiting import settle, turns
 from wraft.testing.conformance._writer_process import Plan, Report, Writers, writers
 
 LARGE = 100_000
-"""Bytes of a record that always fits, except after ``refuse_writes``."""
+"""Bytes of a record that always fits, except after `refuse_writes`."""
 
 _MIB = 2**20
 _SMALL_MEDIUM = 32 * _MIB
-"""The suite fills a ``BoundedStorage`` only if it has less space than this."""
+"""The suite fills a `BoundedStorage` only if it has less space than this."""
 
 _ACCEPTED_AFTER_REFUSAL = (
     "a write was accepted after a refused one, which leaves a gap: keep the first error, and "
@@ -48,7 +48,7 @@ def _records(count: int, name: str = "record") -> list[bytes]:
 
 
 class StorageConformance:
-    """The conformance suite for a ``Storage``.
+    """The conformance suite for a `Storage`.
 
     For example::
 
@@ -62,14 +62,14 @@ class StorageConformance:
             async def open(self) -> Storage:
                 return MyStorage(self.path)
 
-    Each test needs an empty medium: create it in a fixture or in ``setup_method``. Some tests call
-    ``open`` in another process, on a copy of the suite with those attributes that can be pickled.
+    Each test needs an empty medium: create it in a fixture or in `setup_method`. Some tests call
+    `open` in another process, on a copy of the suite with those attributes that can be pickled.
     """
 
     timeout: float = 30.0
     """Seconds to wait until a write is durable."""
     flushes: bool = False
-    """Set this only if each write is flushed to disk before ``done``, which no test can observe."""
+    """Set this only if each write is flushed to disk before `done`, which no test can observe."""
 
     async def open(self) -> Storage:
         """Return a storage on this test's medium, as a starting process would. Do not load it."""
@@ -81,7 +81,7 @@ class StorageConformance:
         """Stop a storage as if its process were killed, so that it writes nothing more.
 
         By default the object is simply abandoned. Override this if the storage writes from threads
-        or holds a lock. Avoid calling ``close``, which the suite does at the end of the test.
+        or holds a lock. Avoid calling `close`, which the suite does at the end of the test.
         """
 
     async def refuse_writes(self) -> None:
@@ -93,7 +93,7 @@ class StorageConformance:
         raise SkipTest("not tested with a full medium: override refuse_writes and accept_writes")
 
     async def accept_writes(self) -> None:
-        """Undo ``refuse_writes``."""
+        """Undo `refuse_writes`."""
         raise SkipTest("not tested with a full medium: override refuse_writes and accept_writes")
 
     async def tear(self) -> None:
@@ -222,7 +222,7 @@ class StorageConformance:
             await medium.verify()
 
     async def test_a_damaged_record_is_not_skipped(self) -> None:
-        """``load`` may also return it as it is, because the member verifies its checksum."""
+        """`load` may also return it as it is, because the member verifies its checksum."""
         records = [secrets.token_hex(20).encode() for _ in range(5)]
         async with Medium(self) as medium:
             await medium.store(records)
@@ -380,7 +380,7 @@ class StorageConformance:
                     await medium.verify()
 
     async def test_a_crash_leaves_the_journal_from_before_or_after_a_checkpoint(self) -> None:
-        """The crash comes later each time, if ``crash`` can stop a storage in mid-write."""
+        """The crash comes later each time, if `crash` can stop a storage in mid-write."""
         async with Medium(self) as medium:
             for pauses in range(30 if self._overrides("crash") else 1):
                 await medium.store(_records(8, f"before {pauses}"))
@@ -524,7 +524,7 @@ class StorageConformance:
                     medium.checkpoint(b"checkpoint")
 
     async def test_a_torn_record_can_be_replaced(self) -> None:
-        """After a short record, ``tear`` also cuts into the storage's own framing."""
+        """After a short record, `tear` also cuts into the storage's own framing."""
         async with Medium(self) as medium:
             if not medium.journal.may_tear and not self._overrides("tear"):
                 return
@@ -716,8 +716,8 @@ class StorageConformance:
 class LossyStorageConformance(StorageConformance):
     """The suite for a lossy storage, which writes to a fast place and a safe place.
 
-    See ``Journal`` and ``docs/explanation/durability.md``. This suite includes all of
-    ``StorageConformance``, and its ``crash`` must lose nothing. It uses the two hooks below to
+    See `Journal` and `docs/explanation/durability.md`. This suite includes all of
+    `StorageConformance`, and its `crash` must lose nothing. It uses the two hooks below to
     simulate a crash in which the fast place loses its newest writes.
     """
 
@@ -726,7 +726,7 @@ class LossyStorageConformance(StorageConformance):
         raise NotImplementedError("override save_fast_place and restore_fast_place")
 
     async def restore_fast_place(self) -> None:
-        """Replace the content of the fast place with the copy. This is called after ``crash``."""
+        """Replace the content of the fast place with the copy. This is called after `crash`."""
         raise NotImplementedError("override save_fast_place and restore_fast_place")
 
     async def test_an_unclean_shutdown_is_reported_until_a_synced_record_is_stored(self) -> None:
@@ -812,7 +812,7 @@ def _expect_synced(journal: Journal, record: bytes) -> None:
 
 
 async def _append_during(medium: Medium, write: Write, busy_turns: int) -> None:
-    """Write, and append on each turn of the event loop until ``done``, and inside ``done``.
+    """Write, and append on each turn of the event loop until `done`, and inside `done`.
 
     :param busy_turns: how many turns block the loop, so that a thread gets ahead of its callbacks
     """

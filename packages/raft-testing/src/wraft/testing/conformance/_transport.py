@@ -1,4 +1,4 @@
-"""Conformance tests for ``Transport``."""
+"""Conformance tests for `Transport`."""
 
 import asyncio
 import tracemalloc
@@ -45,7 +45,7 @@ _RECONNECT = "A transport must keep trying to connect, and replace an old connec
 
 
 class TransportConformance:
-    """The conformance suite for a ``Transport``.
+    """The conformance suite for a `Transport`.
 
     For example::
 
@@ -63,7 +63,7 @@ class TransportConformance:
     """Seconds to wait for a connection or a payload."""
 
     async def open(self, count: int) -> Sequence[Transport]:
-        """Return ``count`` transports on a new network. Do not start them."""
+        """Return `count` transports on a new network. Do not start them."""
         raise NotImplementedError(
             "define how to create your transports: "
             "async def open(self, count) -> Sequence[Transport]"
@@ -295,7 +295,7 @@ class TransportConformance:
                 await sender.send_until_received(receiver, b"the same")
 
     async def test_many_payloads_can_be_sent_concurrently(self) -> None:
-        """``send`` returns False for payloads that do not currently fit."""
+        """`send` returns False for payloads that do not currently fit."""
         async with await self._network(2) as network:
             sender, receiver = await network.start()
             payloads = [b"number %d " % number * (1 + number % 40) for number in range(1100)]
@@ -493,7 +493,7 @@ def _greet(endpoint: Endpoint, peers: frozenset[NodeId]) -> None:
 
 
 async def _start_and_stop(starting: Endpoint, stopping: Endpoint, delay: int) -> None:
-    """Start one member, and stop one ``delay`` event loop iterations later."""
+    """Start one member, and stop one `delay` event loop iterations later."""
     await starting.start()
     for _ in range(delay):
         await anyio.lowlevel.checkpoint()
@@ -507,7 +507,7 @@ def _fill(sender: Endpoint, receiver: Endpoint, payload: bytes) -> bool:
 
 
 def _flood(sender: Endpoint, receiver: Endpoint) -> int:
-    """Send until ``send`` returns False, and return by how many bytes the memory has grown."""
+    """Send until `send` returns False, and return by how many bytes the memory has grown."""
     noise = Random(2014).randbytes(_FLOOD_BYTES)
     was_tracing = tracemalloc.is_tracing()
     tracemalloc.start()

@@ -17,7 +17,7 @@ _SETTLE_DELAY = 0.2
 async def until(condition: Callable[[], bool], failure: str, timeout: float) -> None:  # noqa: ASYNC109 - it adds a message
     """Wait until a condition is true.
 
-    :raises AssertionError: with the message ``failure``, after ``timeout`` seconds
+    :raises AssertionError: with the message `failure`, after `timeout` seconds
     """
     with anyio.move_on_after(timeout):
         while not condition():  # noqa: ASYNC110 - the object under test sets no event

@@ -5,7 +5,7 @@ and kills itself at the first *step* at which no earlier process was killed, unt
 step is a line of the storage's own code, or a call into C that may perform I/O.
 
 Forking the test's process would share its connections, locks and event loop. Instead, a new
-interpreter imports the test's module once, and forks a writer for each ``Plan`` that it receives.
+interpreter imports the test's module once, and forks a writer for each `Plan` that it receives.
 """
 
 import asyncio
@@ -48,7 +48,7 @@ _LIBRARIES = (
 
 @dataclass(frozen=True)
 class Plan:
-    """What one process does between ``load`` and ``close``."""
+    """What one process does between `load` and `close`."""
 
     bursts: Sequence[Sequence[Write]]
     """The process waits for all callbacks of a burst before it begins the next."""
@@ -69,7 +69,7 @@ class Report:
     """What became of one process."""
 
     answers: list[bool] = field(default_factory=list)
-    """For each call of ``done``, whether the write was stored."""
+    """For each call of `done`, whether the write was stored."""
     killed_at: str | None = None
     error: str | None = None
     has_server: bool = False
@@ -148,7 +148,7 @@ async def writers(suite: Hooks) -> AsyncIterator[Writers]:
 
 
 def _picklable_attributes(suite: Hooks) -> dict[str, bytes]:
-    """Leave out connections and the like, which ``open`` may not need."""
+    """Leave out connections and the like, which `open` may not need."""
     attributes = {}
     for name, value in vars(suite).items():
         with suppress(Exception):

@@ -1,6 +1,6 @@
 """Checks whether a history of client operations is linearizable.
 
-Record the operations, choose a model of the data, and ``check``:
+Record the operations, choose a model of the data, and `check`:
 
     recorder = Recorder()
     call = recorder.called("client 1", "x", Put("x", "1"))

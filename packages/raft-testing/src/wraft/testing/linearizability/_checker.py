@@ -82,12 +82,12 @@ class Search(Generic[S, Input, Output]):
         self._states: dict[S, None] = {model.initial: None}
         """All states seen so far, in that order."""
         self._harmless: dict[object, int] = {}
-        """By input, or by operation: how many of ``_states`` it is known not to change."""
+        """By input, or by operation: how many of `_states` it is known not to change."""
         self._furthest: tuple[int, int, int] = (0, 0, 0)
         self._best: list[tuple[int, S]] = []
 
     def run(self, limit: int) -> Result:
-        """Search until there is an order, or none is possible, or ``limit`` states were seen."""
+        """Search until there is an order, or none is possible, or `limit` states were seen."""
         known = self._known
         trail = self._trail
         state = self._model.initial
@@ -133,7 +133,7 @@ class Search(Generic[S, Input, Output]):
 
     @property
     def states(self) -> Sequence[S]:
-        """The state after each operation of ``order``."""
+        """The state after each operation of `order`."""
         return [state for _, state in self._best]
 
     @property
@@ -253,7 +253,7 @@ class Search(Generic[S, Input, Output]):
                 self._join(self._previous[event], self._next[event])
 
     def _put_back(self, number: int) -> None:
-        """Undo the latest ``_take_out``. Removed events still know their neighbours."""
+        """Undo the latest `_take_out`. Removed events still know their neighbours."""
         for event in (self._return[number], self._call[number]):
             if event:
                 self._next[self._previous[event]] = event
@@ -262,7 +262,7 @@ class Search(Generic[S, Input, Output]):
 
 
 def _has_hash(wanted: object) -> bool:
-    """Whether an input can be hashed. ``hash`` raises for a Struct that is not frozen."""
+    """Whether an input can be hashed. `hash` raises for a Struct that is not frozen."""
     try:
         hash(wanted)
     except TypeError:
@@ -278,7 +278,7 @@ LIMIT = 1_000_000
 
 
 class Verdict(Struct, frozen=True):
-    """The result of a check. The fields after ``explored`` describe the key that failed."""
+    """The result of a check. The fields after `explored` describe the key that failed."""
 
     result: Result
     explored: int
@@ -287,9 +287,9 @@ class Verdict(Struct, frozen=True):
     operations: Sequence[Operation[Any, Any]] = ()
     """All operations of this key, in the order of their calls."""
     order: Sequence[Operation[Any, Any]] = ()
-    """An order that explains everything before the return of ``stuck``."""
+    """An order that explains everything before the return of `stuck`."""
     states: Sequence[Any] = ()
-    """The state after each operation of ``order``."""
+    """The state after each operation of `order`."""
     stuck: Operation[Any, Any] | None = None
     """The first operation whose return no order explains. It or an earlier one is wrong."""
 
@@ -320,7 +320,7 @@ def check(
     """Check whether a single copy of the data could have produced this history.
 
     :param limit: the maximum number of states to visit per key. If it is reached, the result is
-        ``GAVE_UP``, unless another key is not linearizable
+        `GAVE_UP`, unless another key is not linearizable
     :raises ValueError: an operation returned before it was called
     """
     by_key: dict[Hashable, list[Operation[Input, Output]]] = defaultdict(list)
@@ -352,7 +352,7 @@ def _smallest_failure(
 ) -> tuple[Search[S, Input, Output], Operation[Input, Output]]:
     """Find the first return that no order explains.
 
-    Returns the search up to there, and the operation. If a search reaches ``limit``, it may be a
+    Returns the search up to there, and the operation. If a search reaches `limit`, it may be a
     later return.
     """
     ends = sorted(

@@ -25,33 +25,33 @@ class Model(ABC, Generic[S, Input, Output]):
     def step(self, state: S, wanted: Input, output: Output | Unknown, /) -> S | None:
         """Return the state after an operation, or None if the operation cannot have this output.
 
-        :param output: ``UNKNOWN`` if the operation did not return, which allows any output
+        :param output: `UNKNOWN` if the operation did not return, which allows any output
         """
         after, right = self.apply(state, wanted)
         return after if output is UNKNOWN or output == right else None
 
 
 class Get(Struct, frozen=True, tag="get"):
-    """Read ``key``. Returns its value, or None."""
+    """Read `key`. Returns its value, or None."""
 
     key: str
 
 
 class Put(Struct, frozen=True, tag="put"):
-    """Set ``key`` to ``value``."""
+    """Set `key` to `value`."""
 
     key: str
     value: str
 
 
 class Delete(Struct, frozen=True, tag="delete"):
-    """Remove ``key`` if it exists."""
+    """Remove `key` if it exists."""
 
     key: str
 
 
 class CompareAndSet(Struct, frozen=True, tag="cas"):
-    """Set ``key`` to ``value`` if it currently equals ``expected``, where None means absent."""
+    """Set `key` to `value` if it currently equals `expected`, where None means absent."""
 
     key: str
     expected: str | None
@@ -65,7 +65,7 @@ Value: TypeAlias = tuple[str, ...]
 class KeyValueModel(Model[Value, KeyValueInput, str | None]):
     """Models one key of a key/value store. Each operation returns the previous value.
 
-    The state is ``(value,)``, or ``()`` without a value.
+    The state is `(value,)`, or `()` without a value.
     """
 
     initial: Value = ()

@@ -12,7 +12,7 @@ Output = TypeVar("Output")
 
 
 class Unknown(Enum):
-    """The type of ``UNKNOWN``, for annotations."""
+    """The type of `UNKNOWN`, for annotations."""
 
     UNKNOWN = "?"
 

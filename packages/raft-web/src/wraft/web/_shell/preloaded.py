@@ -28,7 +28,7 @@ import wraft.web._shell.hosts
 import wraft.web._shell.page.settings
 import wraft.web._shell.runtime.event_loop
 import wraft.web._shell.session.runner
-import wraft.web._shell.session.viewing
+import wraft.web._shell.session.viewer_session
 import wraft.web._shell.ui.document
 import wraft.web._shell.ui.overview
 import wraft.web._view.javascript

@@ -27,10 +27,10 @@ function within(promise, otherwise) {
 // Like `introducer_urls` in wraft/web/_shell/page/urls.py.
 function serverUrls(addresses) {
   const scheme = location.protocol === "https:" ? "wss" : "ws";
-  const urls = [addresses].flat().map((one) => {
-    const path = one.replace(/^\.\//, () => new URL("..", location.href).pathname);
+  const urls = [addresses].flat().map((address) => {
+    const path = address.replace(/^\.\//, () => new URL("..", location.href).pathname);
     if (path.startsWith("/")) return `${scheme}://${location.host}${path}`;
-    return one.replaceAll("{hostname}", location.hostname);
+    return address.replaceAll("{hostname}", location.hostname);
   });
   return [...new Set(urls)];
 }
@@ -387,7 +387,7 @@ function pack(...items) {
 }
 
 // Enters an empty room, because a keeper checks the host name and the token only then. The frames
-// are those of wraft/transport/keeper/_frames.py.
+// are those of wraft/transport/keeper/frames.py.
 async function enterKeeper(address, { token, sockets }) {
   const [HELLO, COPY] = [2, 3];
   const failed = new Failed(

@@ -150,16 +150,19 @@ function showCommand({ command = "add", index = 0, isRefused = false } = {}) {
 function race(windows) {
   const id = `seat-${Date.now()}`;
   const rivals = survey(windows.all).present.slice(0, 2);
-  const propose = (one, command, given) =>
-    one.send({ kind: "proposal", json: JSON.stringify({ command, arguments: { id, ...given } }) });
+  const propose = (rival, command, given) =>
+    rival.send({
+      kind: "proposal",
+      json: JSON.stringify({ command, arguments: { id, ...given } }),
+    });
   const start = survey(windows.all).lastIndex;
   const hasItem = ({ report }) =>
     report?.log.some((entry) => entry.index > start && entry.command && entry.isCommitted);
   windows.addEventListener("change", function take() {
     if (rivals.every(({ report }) => report) && !rivals.every(hasItem)) return;
     windows.removeEventListener("change", take);
-    for (const one of rivals)
-      propose(one, "retitle", { title: `Last seat: ${one.name}`, old: SEAT });
+    for (const rival of rivals)
+      propose(rival, "retitle", { title: `Last seat: ${rival.name}`, old: SEAT });
   });
   propose(rivals[0], "add", { title: SEAT });
   rivals[1].panel.scrollIntoView({ block: "nearest" }); // It may be below the visible area.
@@ -210,7 +213,7 @@ function run(origins) {
   // Two tabs would compete for the same three members, so the newer one takes all of them.
   const tabs = new BroadcastChannel(app);
   tabs.onmessage = () => {
-    for (const one of windows.all) one.close();
+    for (const appWindow of windows.all) appWindow.close();
     byId("windows").hidden = byId("start-over").hidden = true;
     refuse("The demo now runs in another tab. Reload this page to continue here.");
   };
@@ -247,7 +250,10 @@ async function cacheLinkedPages(hasVisualization) {
     const html = await (await fetch(folder)).text();
     const page = new DOMParser().parseFromString(html, "text/html");
     const files = [...page.querySelectorAll("link[href]:not([rel=icon]), script[src]")];
-    const paths = ["", ...files.map((one) => one.getAttribute("href") ?? one.getAttribute("src"))];
+    const paths = [
+      "",
+      ...files.map((file) => file.getAttribute("href") ?? file.getAttribute("src")),
+    ];
     urls.push(...paths.map((path) => new URL(path, folder).href));
   }
   const name = new URL("linked/", location.href).href;

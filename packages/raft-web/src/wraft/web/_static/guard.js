@@ -43,8 +43,8 @@
       field("error-text").textContent = message;
       field("error-hint").textContent = hint;
       field("retry").onclick = () => location.reload();
-      for (const one of document.querySelectorAll("[data-screen]")) {
-        one.hidden = one.dataset.screen !== "error";
+      for (const section of document.querySelectorAll("[data-screen]")) {
+        section.hidden = section.dataset.screen !== "error";
       }
       root.dataset.raft = "error";
       document.getElementById("raft-error").focus();

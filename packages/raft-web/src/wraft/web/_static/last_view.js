@@ -44,7 +44,7 @@
     return Object.keys(localStorage)
       .filter((place) => place.startsWith(`raft-web/${name}/`) && !place.endsWith("/view"))
       .map((place) => ({ place, ...JSON.parse(localStorage[place]) }))
-      .filter((one) => key === "" || (key && one.key === key))
+      .filter((found) => key === "" || (key && found.key === key))
       .sort((one, other) => other.used - one.used)[0];
   }
 
@@ -228,7 +228,7 @@
     const fields = fieldsIn(view, "form :is(input, textarea)[name]", /^text/);
     const forms = [...fields.values()].map((field) => field.form);
     const buttons = forms.flatMap((form) =>
-      [...form.elements].filter((one) => one.type === "submit" && !one.name),
+      [...form.elements].filter((element) => element.type === "submit" && !element.name),
     );
     disableAllBut([...fields.values(), ...buttons], view);
     for (const form of forms) form.dataset.works = "";
@@ -365,7 +365,7 @@
     notice.hidden = false;
     notice.firstChild.textContent = lines.join(". ");
     notice.querySelector("button").onclick = () => {
-      for (const one of stray) one.remove();
+      for (const element of stray) element.remove();
       notice.hidden = true;
     };
   }

@@ -234,7 +234,9 @@ export async function startPython(config, read = download) {
   await place(python._module, own, false);
   // For builder/sitecustomize.py.
   const fetchTo = (path) => {
-    const url = config.left_out.find((one) => one.endsWith(path.slice(path.lastIndexOf("/"))));
+    const url = config.left_out.find((archive) =>
+      archive.endsWith(path.slice(path.lastIndexOf("/"))),
+    );
     python.FS.writeFile(path, fetchNow(url), { canOwn: true });
   };
   python.registerJsModule("wraft_left_out", { fetchTo });

@@ -84,7 +84,9 @@ function cachedQueries(python) {
 
   return () => {
     version++;
-    return Object.freeze(Object.fromEntries(names.map((one) => [one, (args) => run(one, args)])));
+    return Object.freeze(
+      Object.fromEntries(names.map((method) => [method, (args) => run(method, args)])),
+    );
   };
 }
 

@@ -159,7 +159,9 @@ addEventListener("fetch", (event) => {
   const path = request.url.slice(scope.length).replace(/[?#].*/, "");
   if (request.method !== "GET" || !request.url.startsWith(scope) || isLogin(request.url)) return;
   // Some hosts redirect "todo/" to "todo" or "todo/index.html", which people then bookmark.
-  const folder = PAGES.find((one) => [one, one.slice(0, -1), `${one}index.html`].includes(path));
+  const folder = PAGES.find((page) =>
+    [page, page.slice(0, -1), `${page}index.html`].includes(path),
+  );
   if (folder !== undefined) {
     event.respondWith(page(request, folder));
     event.waitUntil(removeUnused());

@@ -6,7 +6,8 @@ const isBox = ({ type }) => type === "checkbox" || type === "radio";
 function fieldValue(field) {
   if (field.type === "checkbox") return field.checked;
   if (field.type === "number" || field.type === "range") return field.valueAsNumber; // NaN: null
-  if (field.type === "select-multiple") return [...field.selectedOptions].map((one) => one.value);
+  if (field.type === "select-multiple")
+    return [...field.selectedOptions].map((option) => option.value);
   return field.value?.toWellFormed?.() ?? field.value ?? null;
 }
 
@@ -25,7 +26,7 @@ function surroundings(node, root) {
 }
 
 function focusFirst(places) {
-  for (const place of places.filter((one) => one.isConnected)) {
+  for (const place of places.filter((candidate) => candidate.isConnected)) {
     for (const control of place.querySelectorAll("a, button, input, select, textarea")) {
       if (document.activeElement !== document.body) return;
       control.focus(); // does nothing if it is hidden or disabled
@@ -48,7 +49,7 @@ function fieldsOf(form, submitter) {
       ? field === submitter
       : field.matches("input, select, textarea") && (field.type !== "radio" || field.checked);
   const values = new Map();
-  for (const field of [...form.elements].filter((one) => one.name && counts(one))) {
+  for (const field of [...form.elements].filter((element) => element.name && counts(element))) {
     if (field.type === "checkbox" && field.hasAttribute("value")) {
       values.set(
         field.name,
@@ -110,7 +111,7 @@ function submission(form) {
     },
     // Returns false if nobody can edit the field.
     complain(name, text) {
-      const field = [...form.elements].find((one) => one.name === name);
+      const field = [...form.elements].find((element) => element.name === name);
       field.setCustomValidity(text);
       for (const kind of ["input", "focusout"]) {
         field.addEventListener(kind, () => field.setCustomValidity(""), { once: true });
@@ -211,7 +212,7 @@ const changing = new Set();
 
 function undoTranslation(dom) {
   const nodes = ownNodes.get(dom);
-  if (nodes?.some((one) => one instanceof Text && one.parentNode !== dom)) {
+  if (nodes?.some((child) => child instanceof Text && child.parentNode !== dom)) {
     dom.replaceChildren(...nodes);
   }
   changing.add(dom);
@@ -510,7 +511,7 @@ export function mount(root, onEvent) {
     } else if (kind === "change" || kind === "input") {
       value = fieldValue(target);
       const all = target.type === "radio" ? root.querySelectorAll("input") : [];
-      const group = [...all].filter((one) => one.name === target.name);
+      const group = [...all].filter((element) => element.name === target.name);
       if (kind === "change") delivered = [target, ...group];
     }
     typedIn = target;

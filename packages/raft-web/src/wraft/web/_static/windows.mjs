@@ -210,21 +210,24 @@ export class Windows extends EventTarget {
   start({ isNew, route, query } = {}) {
     this.key = "";
     this.#choice = { isNew, route };
-    for (const one of this.all) {
-      one.open(query);
-      one.drawLog([]);
+    for (const appWindow of this.all) {
+      appWindow.open(query);
+      appWindow.drawLog([]);
     }
     this.update();
   }
 
-  instruct(one) {
-    if (!one.isReady || !(this.key || one === this.all[0])) return;
+  instruct(appWindow) {
+    if (!appWindow.isReady || !(this.key || appWindow === this.all[0])) return;
     const cluster = this.key ? { key: this.key } : this.#choice;
-    one.send({ kind: "instruction", json: JSON.stringify({ ...cluster, isCutOff: one.isCutOff }) });
+    appWindow.send({
+      kind: "instruction",
+      json: JSON.stringify({ ...cluster, isCutOff: appWindow.isCutOff }),
+    });
   }
 
   update() {
-    for (const one of this.all) one.draw();
+    for (const appWindow of this.all) appWindow.draw();
     this.dispatchEvent(new Event("change"));
   }
 
@@ -245,9 +248,9 @@ export class Windows extends EventTarget {
   #follow(key) {
     const hadKey = Boolean(this.key); // The first window has moved, to a new link for example.
     this.key = key;
-    for (const one of this.all.slice(1)) {
-      if (hadKey) one.open();
-      else this.instruct(one);
+    for (const appWindow of this.all.slice(1)) {
+      if (hadKey) appWindow.open();
+      else this.instruct(appWindow);
     }
   }
 }

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, Final
 import click
 
 from wraft.cli import Lazy
-from wraft.cli.unstable.options import PORT, Command, hide_secrets, how_to_install, option
+from wraft.cli.options import PORT, Command, hide_secrets, how_to_install, option
 from wraft.web._tools.builder import BuildError
 
 if TYPE_CHECKING:
@@ -166,6 +166,7 @@ _RESERVED: Final = frozenset(
 )
 _PLACES: Final = {
     "README.md": "README.md",
+    "gitattributes": ".gitattributes",
     "gitignore": ".gitignore",
     "pyproject.toml": "pyproject.toml",
     "__init__.py": "src/my_app/__init__.py",
@@ -176,7 +177,10 @@ _PLACES: Final = {
     "test_state.py": "tests/test_state.py",
 }
 _REACT_PLACES: Final = {
-    **{name: _PLACES[name] for name in ("__init__.py", "state.py", "test_state.py")},
+    **{
+        name: _PLACES[name]
+        for name in ("gitattributes", "__init__.py", "state.py", "test_state.py")
+    },
     **{f"react/{name}": _PLACES[name] for name in ("README.md", "gitignore", "page.py")},
     **{f"react/{name}": name for name in ("package.json", "package-lock.json", "pyproject.toml")},
     **{f"react/{name}": name for name in ("tsconfig.json", "vite.config.ts")},

@@ -38,14 +38,26 @@ def uses_sender(state: type, method: str) -> bool:
 def refusals_of(state: type) -> list[type[Refused]]:
     """Return `Refused`, and its subclasses that the State's modules define or import."""
     classes = [value for _, value in _globals(state) if isinstance(value, type)]
-    nested = [attribute for kind in classes for attribute in vars(kind).values() if isinstance(attribute, type)]
-    return [kind for kind in dict.fromkeys([Refused, *classes, *nested]) if issubclass(kind, Refused)]
+    nested = [
+        attribute
+        for kind in classes
+        for attribute in vars(kind).values()
+        if isinstance(attribute, type)
+    ]
+    return [
+        kind for kind in dict.fromkeys([Refused, *classes, *nested]) if issubclass(kind, Refused)
+    ]
 
 
 def attributes_of(refusal: type[Refused]) -> dict[str, Any]:
     """Return the attributes that are annotated in the class, or as parameters of `__init__`."""
     constructors = (vars(base).get("__init__") for base in refusal.__mro__)
-    stored = {name for constructor in constructors if isfunction(constructor) for name in constructor.__code__.co_names}
+    stored = {
+        name
+        for constructor in constructors
+        if isfunction(constructor)
+        for name in constructor.__code__.co_names
+    }
     with suppress(NameError, TypeError):
         parameters = get_type_hints(refusal.__init__).items()
         return {name: kind for name, kind in parameters if name in stored} | get_type_hints(refusal)

@@ -126,7 +126,9 @@ class ModuleRoot:
     def snapshot(self) -> str:
         room = self._room
         room.cancel_refresh()
-        self._changes = {change: self._changes.get(change) or next(self._numbers) for change in room.changes}
+        self._changes = {
+            change: self._changes.get(change) or next(self._numbers) for change in room.changes
+        }
         changes = [
             {
                 "id": number,
@@ -188,7 +190,9 @@ class ModuleRoot:
         return ""
 
     def discard(self, number: int) -> None:
-        for change in [change for change, change_number in self._changes.items() if change_number == number]:
+        for change in [
+            change for change, change_number in self._changes.items() if change_number == number
+        ]:
             self._room.discard(change)
         self._room.refresh()
 

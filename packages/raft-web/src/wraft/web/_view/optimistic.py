@@ -12,10 +12,10 @@ from msgspec.msgpack import encode
 
 from wraft.core.host import Contents, Timer
 from wraft.core.unstable import (
+    AliasGuard,
     Codec,
     Guess,
     NotOptimistic,
-    Sharing,
     copy_of,
     releases_of,
 )
@@ -28,7 +28,7 @@ class OptimisticState:
     def __init__(self) -> None:
         self._failed: set[Change] = set()
         self._not_optimistic: set[Change] = set()
-        self._sharing: Sharing | None = None
+        self._alias_guard: AliasGuard | None = None
         self._codec: Codec | None = None
 
     def of(
@@ -40,9 +40,9 @@ class OptimisticState:
         self._not_optimistic.intersection_update(pending)
         while shown := self._shown(pending):
             state, timeline, _ = contents = copy()
-            self._sharing = self._sharing or Sharing(state)
+            self._alias_guard = self._alias_guard or AliasGuard(state)
             self._codec = self._codec or Codec(state)
-            apply = self._sharing.apply_function(state)
+            apply = self._alias_guard.apply_function(state)
             # Round-trip the command as the log would: the state may keep an argument, and an
             # int may have been passed for a float.
             kind = GenericAlias(list, self._codec.command_type)

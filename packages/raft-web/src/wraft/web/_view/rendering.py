@@ -131,7 +131,9 @@ class Encoder:
 
     def _list(self, children: list[Node]) -> list[object]:
         sent = self._sent
-        return [number if (number := id(child)) in sent else self._node(child) for child in children]
+        return [
+            number if (number := id(child)) in sent else self._node(child) for child in children
+        ]
 
     def _node(self, node: Node) -> object:
         if not isinstance(node, Element):

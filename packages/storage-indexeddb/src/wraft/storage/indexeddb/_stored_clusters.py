@@ -60,7 +60,11 @@ async def _databases(browser: Browser, prefix: str) -> list[DatabaseName]:
         ) from error
     except Exception as error:  # JsException exists only inside Pyodide
         raise storage_error(error) from error
-    names = [parse_name(str(database.name)) for database in found if str(database.name).startswith(prefix)]
+    names = [
+        parse_name(str(database.name))
+        for database in found
+        if str(database.name).startswith(prefix)
+    ]
     return [name for name in names if name is not None]
 
 

@@ -3,12 +3,14 @@
 `LocalStorage.open` is all that a page needs. The other functions manage what is stored.
 """
 
-from wraft.storage.localstorage._area import QUOTA, Area, local_area
+from wraft.storage.localstorage._area import QUOTA, Area, keys_under, local_area
 from wraft.storage.localstorage._storage import LocalStorage
 from wraft.storage.localstorage._stored_clusters import (
     MemberLock,
     clear,
     clusters,
+    find_member,
+    free_space,
     lock_member,
     usage,
 )
@@ -20,6 +22,9 @@ __all__ = [
     "MemberLock",
     "clear",
     "clusters",
+    "find_member",
+    "free_space",
+    "keys_under",
     "local_area",
     "lock_member",
     "usage",

@@ -22,6 +22,7 @@ from wraft.core.errors import (
     UnsupportedVersion,
     WrongJournal,
 )
+from wraft.storage.sqlite.integrity import DamageFound, sync_directory
 
 TABLES = """
 CREATE TABLE member (session BLOB NOT NULL, node_id BLOB NOT NULL, checksum INTEGER NOT NULL);
@@ -243,22 +244,7 @@ def _fill(draft: Path, cluster_name: str, node_id: str) -> None:
         connection.execute("PRAGMA journal_mode = WAL")
 
 
-def sync_directory(directory: Path) -> None:
-    """Fsync a directory, to persist its entries. Raises `OSError`."""
-    if os.name == "nt":
-        return  # Windows cannot open a directory in this way, and NTFS journals its entries.
-    file = os.open(directory, os.O_RDONLY)
-    try:
-        os.fsync(file)
-    finally:
-        os.close(file)
-
-
 # --- what the errors of SQLite and of the system mean --------------------------------------------
-
-
-class DamageFound(Exception):
-    """Data in the file is missing or changed. The message says which."""
 
 
 @contextmanager

@@ -1,9 +1,10 @@
 """What all transports share: cluster keys, member ids, events and settings.
 
-The building blocks of WRaft's own transports are in `unstable`.
+This is a support package. Only the names that it exports here are public: its modules serve WRaft's
+other packages, and may change in any release.
 """
 
-from wraft.transport.common._cluster_key import (
+from wraft.transport.common.cluster_key import (
     Durability,
     InvalidInvitationError,
     Kind,
@@ -11,9 +12,9 @@ from wraft.transport.common._cluster_key import (
     cluster_name,
     new_key,
 )
-from wraft.transport.common._combined import CombinedTransport
-from wraft.transport.common._decoding import JsonDecoder
-from wraft.transport.common._events import (
+from wraft.transport.common.combined import CombinedTransport
+from wraft.transport.common.decoding import JsonDecoder
+from wraft.transport.common.events import (
     AddressFailed,
     ConnectionFailed,
     LossReason,
@@ -24,8 +25,8 @@ from wraft.transport.common._events import (
     PeerStats,
     SupersededBy,
 )
-from wraft.transport.common._member_id import new_member_id
-from wraft.transport.common._settings import ConnectionSettings
+from wraft.transport.common.node_id import new_node_id
+from wraft.transport.common.settings import ConnectionSettings
 
 __all__ = [
     "AddressFailed",
@@ -46,5 +47,5 @@ __all__ = [
     "ViewKey",
     "cluster_name",
     "new_key",
-    "new_member_id",
+    "new_node_id",
 ]

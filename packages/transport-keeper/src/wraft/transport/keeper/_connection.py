@@ -41,11 +41,11 @@ from wraft.transport.common import (
     PeerLost,
     SupersededBy,
 )
-from wraft.transport.common.unstable import safe_repr
-from wraft.transport.common.unstable.dialing import retry_delay
-from wraft.transport.common.unstable.peer_protocol import Liveness, Verdict
-from wraft.transport.common.unstable.time_share import LeakyBucket
-from wraft.transport.keeper import _frames as frames
+from wraft.transport.common.dialing import retry_delay
+from wraft.transport.common.peer_protocol import Liveness, Verdict
+from wraft.transport.common.redaction import safe_repr
+from wraft.transport.common.time_share import LeakyBucket
+from wraft.transport.keeper import frames
 from wraft.transport.keeper._platform import Flooded, Platform, Socket, Unsupported
 from wraft.transport.keeper._quiet import IdleHeartbeat
 from wraft.transport.keeper._sealing import (
@@ -102,7 +102,10 @@ def is_keeper_address(url: object) -> bool:
 
 
 def check_addresses(urls: Iterable[str]) -> None:
-    """:raises ValueError: one of the URLs is not a valid keeper address"""
+    """Check the addresses of keepers.
+
+    :raises ValueError: one of the URLs is not a valid keeper address
+    """
     for url in urls:
         if not is_keeper_address(url):
             raise ValueError(
@@ -118,7 +121,10 @@ def room_url(url: str, public_key: bytes) -> str:
 
 
 async def get_token(token: Token) -> str:
-    """:raises ConnectionError: the user's function has failed"""
+    """Return the access token for the next connection.
+
+    :raises ConnectionError: the user's function has failed
+    """
     try:
         return token if isinstance(token, str) else await token()
     except Exception as error:  # noqa: BLE001 - it is the user's function

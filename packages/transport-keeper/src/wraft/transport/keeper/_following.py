@@ -25,8 +25,8 @@ from wraft.core._wire.codec import decode_header, decode_keeper_message
 from wraft.core._wire.messages import FetchReply, InstallSnapshot
 from wraft.core.errors import MalformedMessage, UnsupportedVersion
 from wraft.transport.common import ViewKey
-from wraft.transport.common.unstable.dialing import retry_delay
-from wraft.transport.keeper import _frames as frames
+from wraft.transport.common.dialing import retry_delay
+from wraft.transport.keeper import frames
 from wraft.transport.keeper._connection import Token, check_addresses, get_token, room_url
 from wraft.transport.keeper._platform import Platform, Socket, Unsupported
 from wraft.transport.keeper._sealing import Forged, LogKey, open_reply
@@ -204,8 +204,8 @@ class _Follower:
         keeper.copy = copy
         lacking = [keeper for keeper in self._agreeing() if _lacks(keeper.reply, viewer.index)]
         if self._is_quorum(lacking):
-            for one in lacking:
-                one.has_diverged = True
+            for diverged in lacking:
+                diverged.has_diverged = True
         if not self._agrees(copy):
             keeper.is_caught_up = False
             if not self._may_change_to(copy):
@@ -243,7 +243,9 @@ class _Follower:
         committed = [entry for entry in entries if entry.index <= reply.commit_index]
         viewer.apply(committed)
         rest = list(takewhile(lambda entry: entry.kind != CONFIGURATION, entries[len(committed) :]))
-        while rest and not self._is_quorum([copy for copy in copies if _took(copy.reply, rest[-1])]):
+        while rest and not self._is_quorum(
+            [copy for copy in copies if _took(copy.reply, rest[-1])]
+        ):
             rest.pop()
         viewer.apply(rest)
 

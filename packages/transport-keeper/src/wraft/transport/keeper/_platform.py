@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from contextlib import AbstractAsyncContextManager
 from typing import Protocol
 
-from wraft.transport.common.unstable.cipher import Cipher
+from wraft.transport.common.cipher import Cipher
 
 
 class Flooded(ConnectionError):

@@ -19,11 +19,11 @@ from typing import Final
 import msgspec
 
 from wraft.transport.common import LossReason
-from wraft.transport.common.unstable.cipher import Cipher
-from wraft.transport.common.unstable.fencing import Comparison
-from wraft.transport.common.unstable.peer_protocol import LOW_THRESHOLD, Channel, PeerProtocol
-from wraft.transport.common.unstable.peer_table import PeerTable
-from wraft.transport.keeper import _frames as frames
+from wraft.transport.common.cipher import Cipher
+from wraft.transport.common.fencing import Comparison
+from wraft.transport.common.peer_protocol import LOW_THRESHOLD, Channel, PeerProtocol
+from wraft.transport.common.peer_table import PeerTable
+from wraft.transport.keeper import frames
 from wraft.transport.keeper._connection import KeeperConnection
 from wraft.transport.keeper._sealing import Forged
 
@@ -44,7 +44,7 @@ others wait for a later round."""
 
 
 class RelayChannel:
-    """One end of a relayed channel. Implements `ClosableChannel` and `Peering`."""
+    """One end of a relayed channel. Implements `ClosableChannel` and `PeerSession`."""
 
     def __init__(
         self,

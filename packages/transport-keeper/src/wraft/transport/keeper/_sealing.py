@@ -27,10 +27,10 @@ from wraft.core._wire.messages import (
     SnapshotReply,
 )
 from wraft.transport.common import ViewKey
-from wraft.transport.common.unstable import VIEW_SECRET_BYTES, key_bytes
-from wraft.transport.common.unstable.cipher import seal, unseal
-from wraft.transport.keeper._frames import SEAL_BYTES
+from wraft.transport.common.cipher import seal, unseal
+from wraft.transport.common.cluster_key import VIEW_SECRET_BYTES, key_bytes
 from wraft.transport.keeper._platform import Platform, Signer
+from wraft.transport.keeper.frames import SEAL_BYTES
 
 _SIGNATURE_BYTES: Final = 64
 _HEAD: Final = struct.Struct(">QQ")
@@ -94,7 +94,10 @@ class LogKey:
         return await seal(self._cipher, items)
 
     async def open(self, sealed: Sequence[tuple[bytes, bytes]]) -> list[bytes]:
-        """:raises Forged: one of them is not authentic"""
+        """Decrypt and authenticate sealed items.
+
+        :raises Forged: one of them is not authentic
+        """
         if not sealed:
             return []
         if any(len(data) < SEAL_BYTES for data, _ in sealed):

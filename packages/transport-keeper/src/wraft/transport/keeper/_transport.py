@@ -27,12 +27,13 @@ from wraft.transport.common import (
     LossReason,
     PeerState,
     PeerStats,
-    new_member_id,
+    new_node_id,
 )
-from wraft.transport.common.unstable import Callbacks, key_bytes, kind_of
-from wraft.transport.common.unstable.fencing import Fence
-from wraft.transport.common.unstable.framing import Incarnation
-from wraft.transport.common.unstable.member_transport import MemberTransport
+from wraft.transport.common.cluster_key import key_bytes, kind_of
+from wraft.transport.common.events import Callbacks
+from wraft.transport.common.fencing import Fence
+from wraft.transport.common.framing import Incarnation
+from wraft.transport.common.member_transport import MemberTransport
 from wraft.transport.keeper._connection import (
     KeeperChanged,
     KeeperConnection,
@@ -42,9 +43,9 @@ from wraft.transport.keeper._connection import (
     Token,
     check_addresses,
 )
-from wraft.transport.keeper._frames import MAX_FRAME_BYTES, Raft
 from wraft.transport.keeper._platform import Platform
 from wraft.transport.keeper._relay import Relay
+from wraft.transport.keeper.frames import MAX_FRAME_BYTES, Raft
 
 _MAX_PAYLOAD: Final = MAX_FRAME_BYTES * 3 // 4
 """Leaves room for encryption, which adds to each entry."""
@@ -183,7 +184,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
 
         keepers = self._make_connections(Owner())
         for keeper in keepers:
-            keeper.start(new_member_id())
+            keeper.start(new_node_id())
         try:
             errors = await asyncio.gather(*map(close, keepers), return_exceptions=True)
         finally:
@@ -236,7 +237,9 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
     async def ping(self) -> None:
         """Make one round trip to a majority of the keepers, or raise `OperationRefused`."""
         keepers = self._running().keepers
-        asked = [asyncio.create_task(keeper.inquire()) for keeper in keepers if keeper.info.keeper_id]
+        asked = [
+            asyncio.create_task(keeper.inquire()) for keeper in keepers if keeper.info.keeper_id
+        ]
         try:
             answers = asyncio.as_completed(asked, timeout=self._settings.dead_after)
             for _ in range(len(keepers) // 2 + 1):

@@ -14,10 +14,10 @@ from typing import Any, Final
 from pyodide.code import run_js
 from pyodide.ffi import JsException, to_js
 
-from wraft.transport.common.unstable.browser import BrowserCipher
-from wraft.transport.keeper._frames import MAX_FRAME_BYTES
+from wraft.transport.common.browser import BrowserCipher
 from wraft.transport.keeper._platform import Flooded, Unsupported
 from wraft.transport.keeper._transport import KeeperTransport
+from wraft.transport.keeper.frames import MAX_FRAME_BYTES
 
 __all__ = ["BrowserKeeperTransport", "BrowserPlatform"]
 

@@ -10,9 +10,9 @@ from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from websockets.asyncio.client import ClientConnection
 from websockets.exceptions import WebSocketException
 
-from wraft.transport.common.unstable.native import NativeCipher, connect_websocket
-from wraft.transport.keeper._frames import MAX_FRAME_BYTES
+from wraft.transport.common.native import NativeCipher, connect_websocket
 from wraft.transport.keeper._transport import KeeperTransport
+from wraft.transport.keeper.frames import MAX_FRAME_BYTES
 
 __all__ = ["NativeKeeperTransport", "NativePlatform"]
 

@@ -15,7 +15,9 @@ from typing import Annotated, Final, NamedTuple
 import msgspec
 
 from wraft.transport.common import JsonDecoder
-from wraft.transport.common.unstable import MAX_COUNT, MemberId, safe_repr
+from wraft.transport.common.decoding import MAX_SAFE_INTEGER
+from wraft.transport.common.node_id import CheckedNodeId
+from wraft.transport.common.redaction import safe_repr
 
 _MAX_LENGTH: Final = 300
 """Characters of an address. A host name has at most 253."""
@@ -83,7 +85,7 @@ def parse_addresses(texts: str | Sequence[str]) -> tuple[Address, ...]:
 class Addresses(msgspec.Struct, frozen=True):
     """Where a member can be reached. It increases the version with each change."""
 
-    version: Annotated[int, msgspec.Meta(ge=1, le=MAX_COUNT)]
+    version: Annotated[int, msgspec.Meta(ge=1, le=MAX_SAFE_INTEGER)]
     addresses: Annotated[
         tuple[Annotated[str, msgspec.Meta(max_length=_MAX_LENGTH)], ...],
         msgspec.Meta(max_length=16),
@@ -93,7 +95,7 @@ class Addresses(msgspec.Struct, frozen=True):
 _MAX_ENTRIES: Final = 512
 """Beyond this number, the oldest entries are forgotten."""
 
-_decode = JsonDecoder(dict[MemberId, Addresses]).decode
+_decode = JsonDecoder(dict[CheckedNodeId, Addresses]).decode
 _log = logging.getLogger("wraft.transport.tcp")
 
 
@@ -172,7 +174,7 @@ class AddressBook:
 
 def _after(entry: Addresses, addresses: tuple[str, ...]) -> Addresses:
     # Peers would refuse a higher version, and with it each connection of this member.
-    return Addresses(min(entry.version + 1, MAX_COUNT), addresses)
+    return Addresses(min(entry.version + 1, MAX_SAFE_INTEGER), addresses)
 
 
 def _order(entry: Addresses) -> tuple[int, tuple[str, ...]]:

@@ -27,7 +27,7 @@ from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from wraft.transport.common import cluster_name
-from wraft.transport.common.unstable import key_bytes
+from wraft.transport.common.cluster_key import key_bytes
 from wraft.transport.tcp._control_frames import Prover
 
 _PURPOSE: Final = b"raft tcp certificate authority 1"
@@ -165,7 +165,9 @@ def _load(
 
 
 def _pem(certificates: list[x509.Certificate]) -> bytes:
-    return b"".join(certificate.public_bytes(serialization.Encoding.PEM) for certificate in certificates)
+    return b"".join(
+        certificate.public_bytes(serialization.Encoding.PEM) for certificate in certificates
+    )
 
 
 @contextmanager

@@ -9,10 +9,10 @@ from weakref import WeakValueDictionary
 import msgspec
 
 from wraft.transport.common import ConnectionSettings, LossReason
-from wraft.transport.common.unstable import Admission, Verdict
-from wraft.transport.common.unstable.framing import FrameError
-from wraft.transport.common.unstable.peer_protocol import PeerProtocol
-from wraft.transport.common.unstable.time_share import TimeShare
+from wraft.transport.common.client_token import Admission, Verdict
+from wraft.transport.common.framing import FrameError
+from wraft.transport.common.peer_protocol import PeerProtocol
+from wraft.transport.common.time_share import TimeShare
 from wraft.transport.tcp._addresses import AddressBook, Addresses
 from wraft.transport.tcp._connection import TlsConnection
 from wraft.transport.tcp._control_frames import Claim, PeerInfo

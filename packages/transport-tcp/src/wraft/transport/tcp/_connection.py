@@ -11,9 +11,9 @@ import ssl
 from collections.abc import Callable
 from typing import Final, Protocol, cast
 
-from wraft.transport.common.unstable.framing import MAX_FRAME, FrameError
-from wraft.transport.common.unstable.peer_protocol import LOW_THRESHOLD
-from wraft.transport.common.unstable.time_share import TimeShare
+from wraft.transport.common.framing import MAX_FRAME, FrameError
+from wraft.transport.common.peer_protocol import LOW_THRESHOLD
+from wraft.transport.common.time_share import TimeShare
 from wraft.transport.tcp._certificates import Tls, fingerprint_of_peer
 from wraft.transport.tcp._control_frames import CONTROL, LENGTH, MAX_CONTROL
 

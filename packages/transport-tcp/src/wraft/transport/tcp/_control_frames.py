@@ -4,9 +4,9 @@ A frame begins with a 4-byte length. Frames of the peer protocol (`peer_protocol
 If the highest bit of the length is set, it is a control frame, which contains JSON about the
 connection itself.
 
-The first frame in each direction is an `Identity`, the client's before the server's. It proves that
-its sender knows the cluster key: a MAC covers the frame, the certificates of both ends and the TLS
-handshake, so that nobody can replay it on another connection.
+The first frame in each direction is a `PeerIdentity`, the client's before the server's. It proves
+that its sender knows the cluster key: a MAC covers the frame, the certificates of both ends and the
+TLS handshake, so that nobody can replay it on another connection.
 
 A client with a token sends a `TokenHello` instead, and gets a `TokenAnswer`. Their proofs are bound
 to the connection in the same way. The client signs, so nobody can make its proof from what members
@@ -22,17 +22,11 @@ from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
 
 from wraft.transport.common import JsonDecoder
-from wraft.transport.common.unstable import (
-    TOKEN_ID,
-    Admission,
-    ClientToken,
-    Count,
-    MemberId,
-    Verdict,
-    Verifier,
-    key_bytes,
-)
-from wraft.transport.common.unstable.framing import FrameError, Incarnation
+from wraft.transport.common.client_token import TOKEN_ID, Admission, ClientToken, Verdict, Verifier
+from wraft.transport.common.cluster_key import key_bytes
+from wraft.transport.common.decoding import JsonCount
+from wraft.transport.common.framing import FrameError, Incarnation
+from wraft.transport.common.node_id import CheckedNodeId
 from wraft.transport.tcp._addresses import Addresses
 
 PROTOCOL: Final = 1
@@ -55,13 +49,13 @@ class NotAccepted(FrameError):
     """The other end is not a member of this cluster, or runs a different program."""
 
 
-class Identity(msgspec.Struct, frozen=True, kw_only=True):
+class PeerIdentity(msgspec.Struct, frozen=True, kw_only=True):
     """Who is at this end of the connection."""
 
-    protocol: Count = PROTOCOL
+    protocol: JsonCount = PROTOCOL
     role: Annotated[str, msgspec.Meta(max_length=32)] = MEMBER
     """What the sender wants to be here."""
-    member: MemberId
+    member: CheckedNodeId
     process: Token
     """A random name of this start of the transport."""
     connection: Token
@@ -76,10 +70,10 @@ class PeerInfo(msgspec.Struct, frozen=True, kw_only=True):
     """Whether the sender needs this connection."""
     lost: str = ""
     """The latest connection between the two that the sender has lost."""
-    book: dict[MemberId, Addresses] = {}
+    book: dict[CheckedNodeId, Addresses] = {}
 
 
-_decode_identity = JsonDecoder(Identity).decode
+_decode_identity = JsonDecoder(PeerIdentity).decode
 _decode_info = JsonDecoder(PeerInfo).decode
 
 
@@ -92,7 +86,7 @@ class Prover:
     def __init__(self, cluster_key: str) -> None:
         self._key = hmac.digest(key_bytes(cluster_key), _PURPOSE, "sha256")
 
-    def encode(self, identity: Identity, own: bytes, peer: bytes) -> bytes:
+    def encode(self, identity: PeerIdentity, own: bytes, peer: bytes) -> bytes:
         """Return the first frame.
 
         :param own: the name of this end: see `TlsConnection.ends`
@@ -101,7 +95,7 @@ class Prover:
         content = msgspec.json.encode(identity)
         return hmac.digest(self._key, own + peer + content, "sha256") + content
 
-    def decode(self, frame: bytes, own: bytes, peer: bytes) -> Identity:
+    def decode(self, frame: bytes, own: bytes, peer: bytes) -> PeerIdentity:
         """Return who is at the other end.
 
         :raises NotAccepted: it does not know the cluster key, or speaks another protocol
@@ -136,7 +130,7 @@ def decode_info(frame: bytes) -> PeerInfo:
 # --- clients with a token -------------------------------------------------------------------------
 
 TOKEN_PREFIX: Final = b"wraft token 1\n"
-"""The client's frame begins with it. An `Identity` begins with a MAC."""
+"""The client's frame begins with it. An `PeerIdentity` begins with a MAC."""
 _SIGNATURE_SIZE: Final = 64
 
 
@@ -144,27 +138,21 @@ class TokenHello(msgspec.Struct, frozen=True):
     """The client's first frame."""
 
     token: Annotated[str, msgspec.Meta(pattern=rf"^{TOKEN_ID}\Z")]
-    client: MemberId
+    client: CheckedNodeId
 
 
 class TokenAnswer(msgspec.Struct, frozen=True, omit_defaults=True):
     """The member's answer. A client that has not proved its token gets only the verdict."""
 
     verdict: Verdict
-    member: MemberId | None = None
+    member: CheckedNodeId | None = None
     """With `ACCEPTED`."""
-    book: Annotated[dict[MemberId, Addresses], msgspec.Meta(max_length=1024)] = {}
+    book: Annotated[dict[CheckedNodeId, Addresses], msgspec.Meta(max_length=1024)] = {}
     """With `UNAVAILABLE`: where the client can try next."""
 
 
 _decode_hello = JsonDecoder(TokenHello).decode
 _decode_answer = JsonDecoder(TokenAnswer).decode
-
-
-def verifier_of(token: ClientToken) -> Verifier:
-    """Return the verifier that members store for a token, which does not reveal the token."""
-    public = Ed25519PrivateKey.from_private_bytes(token.client_key).public_key()
-    return Verifier(public.public_bytes_raw(), token.server_key)
 
 
 def encode_hello(token: ClientToken, client: str, own: bytes, peer: bytes) -> bytes:

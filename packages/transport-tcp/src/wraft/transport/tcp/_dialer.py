@@ -11,7 +11,7 @@ from random import SystemRandom
 from threading import Thread
 from typing import Any, Final
 
-from wraft.transport.common.unstable.dialing import retry_delay
+from wraft.transport.common.dialing import retry_delay
 from wraft.transport.tcp._addresses import Address
 from wraft.transport.tcp._connection import CONNECT_TIMEOUT, TlsConnection, explain
 

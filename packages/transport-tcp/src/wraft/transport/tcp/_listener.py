@@ -10,7 +10,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Final
 
-from wraft.transport.common.unstable.time_share import TimeShare
+from wraft.transport.common.time_share import TimeShare
 from wraft.transport.tcp._addresses import Address
 from wraft.transport.tcp._connection import TlsConnection
 

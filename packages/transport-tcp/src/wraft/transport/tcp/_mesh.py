@@ -10,11 +10,12 @@ from typing import Final
 
 import msgspec
 
+from wraft.core import name_of
 from wraft.transport.common import AddressFailed, ConnectionSettings, LossReason
-from wraft.transport.common.unstable import Callbacks, name_of
-from wraft.transport.common.unstable.fencing import Fence, IncarnationHistory
-from wraft.transport.common.unstable.framing import FrameError, Incarnation, Yielded, encode
-from wraft.transport.common.unstable.time_share import TimeShare
+from wraft.transport.common.events import Callbacks
+from wraft.transport.common.fencing import Fence, IncarnationHistory
+from wraft.transport.common.framing import FrameError, Incarnation, Yielded, encode
+from wraft.transport.common.time_share import TimeShare
 from wraft.transport.tcp._addresses import Address, AddressBook, Addresses, OwnAddresses
 from wraft.transport.tcp._certificates import Keyring
 from wraft.transport.tcp._client_connection import ServedClients
@@ -22,13 +23,13 @@ from wraft.transport.tcp._connection import CONNECT_TIMEOUT, TlsConnection
 from wraft.transport.tcp._control_frames import (
     CLIENT,
     TOKEN_PREFIX,
-    Identity,
+    PeerIdentity,
     PeerInfo,
     decode_info,
 )
 from wraft.transport.tcp._dialer import Dialer
 from wraft.transport.tcp._listener import PendingConnections
-from wraft.transport.tcp._peers import Peering, TcpEvent, TcpPeers
+from wraft.transport.tcp._peers import TcpEvent, TcpPeers, TcpSession
 
 _MAX_PENDING: Final = 256
 """Accepted connections that have not proved the cluster key or a token yet."""
@@ -91,7 +92,7 @@ class Mesh:
         self._pending = PendingConnections(_MAX_PENDING)
         self._open: dict[TlsConnection, float] = {}
         """All connections, each with the deadline for its handshake."""
-        self._peerings: dict[TlsConnection, Peering] = {}
+        self._sessions: dict[TlsConnection, TcpSession] = {}
         """Those whose peer has proved who it is."""
         self._released = asyncio.Event()
         self._next_round = 0.0
@@ -112,8 +113,8 @@ class Mesh:
 
     def on_interest_changed(self) -> None:
         """Tell the peers that `interest` has changed."""
-        for peering in self._peerings.values():
-            self._inform(peering, {})
+        for session in self._sessions.values():
+            self._inform(session, {})
         self._wake()
 
     def stop(self) -> None:
@@ -210,19 +211,19 @@ class Mesh:
             else:
                 raise FrameError("it has no certificate, and sends no token")
             return
-        peering = self._peerings.get(connection)
-        if peering is None:
+        session = self._sessions.get(connection)
+        if session is None:
             return
         info = decode_info(frame)
-        is_first = peering.info is None
+        is_first = session.info is None
         self.book.merge(info.book)
         if is_first:
-            self.table.choose(peering, info)
-        peering.info = info
+            self.table.choose(session, info)
+        session.info = info
 
     def on_lost(self, connection: TlsConnection, detail: str) -> None:
-        if connection in self._peerings:
-            self._peerings[connection].protocol.end(LossReason.CLOSED, detail)
+        if connection in self._sessions:
+            self._sessions[connection].protocol.end(LossReason.CLOSED, detail)
             self._wake()
         else:
             self.clients.on_lost(connection, detail)
@@ -230,7 +231,7 @@ class Mesh:
     def on_released(self, connection: TlsConnection) -> None:
         self._pending.remove(connection)
         self.clients.on_released(connection)
-        self._peerings.pop(connection, None)
+        self._sessions.pop(connection, None)
         self._open.pop(connection, None)
         if not self._open:
             self._released.set()
@@ -238,7 +239,7 @@ class Mesh:
     # ------------------------------------------------------------------------------- who is there
 
     def _identify(self, connection: TlsConnection, name: str) -> None:
-        identity = Identity(
+        identity = PeerIdentity(
             member=self._member,
             process=self._process,
             connection=name,
@@ -263,14 +264,14 @@ class Mesh:
         if identity.member == self._member and not self._is_older_clone(connection, identity):
             connection.close()
             return
-        peering = self.table.add(connection, identity, name)
-        if peering is not None:
+        session = self.table.add(connection, identity, name)
+        if session is not None:
             self._own_addresses.on_connected(connection.local_host())
             self.book.set_own(self._own_addresses.known)
-            self._peerings[connection] = peering
-            self._inform(peering, self.book.entries)
+            self._sessions[connection] = session
+            self._inform(session, self.book.entries)
 
-    def _is_older_clone(self, connection: TlsConnection, identity: Identity) -> bool:
+    def _is_older_clone(self, connection: TlsConnection, identity: PeerIdentity) -> bool:
         """Whether an older incarnation of this member is at the other end.
 
         If a newer one is there, this member stops.
@@ -287,27 +288,27 @@ class Mesh:
     def _on_superseded(self, own: Incarnation, newer: Incarnation) -> None:
         self.table.yield_to(own, newer, self.stop)
 
-    def _wants(self, peering: Peering) -> bool:
+    def _wants(self, session: TcpSession) -> bool:
         now = self._loop.time()
         connected = self._connected
-        is_needed = peering.info is None or peering.info.needed
-        return self._interest.needs(peering.peer, now, connected) or (
-            is_needed and self._interest.accepts(peering.peer, now, connected)
+        is_needed = session.info is None or session.info.needed
+        return self._interest.needs(session.peer, now, connected) or (
+            is_needed and self._interest.accepts(session.peer, now, connected)
         )
 
     # ---------------------------------------------------------------------------------- addresses
 
-    def _inform(self, peering: Peering, book: dict[str, Addresses]) -> None:
+    def _inform(self, session: TcpSession, book: dict[str, Addresses]) -> None:
         info = PeerInfo(
-            needed=self._interest.needs(peering.peer, self._loop.time(), self._connected),
-            lost=self.table.last_lost(peering.peer),
+            needed=self._interest.needs(session.peer, self._loop.time(), self._connected),
+            lost=self.table.last_lost(session.peer),
             book=book,
         )
-        peering.connection.send_control(msgspec.json.encode(info))
+        session.connection.send_control(msgspec.json.encode(info))
 
     def _on_news(self, news: dict[str, Addresses]) -> None:
-        for peering in self._peerings.values():
-            self._inform(peering, news)
+        for session in self._sessions.values():
+            self._inform(session, news)
         self.clients.inform(news)
         self._wake()
 

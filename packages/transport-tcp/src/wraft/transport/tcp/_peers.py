@@ -21,12 +21,12 @@ from wraft.transport.common import (
     PeerLost,
     SupersededBy,
 )
-from wraft.transport.common.unstable.fencing import Comparison
-from wraft.transport.common.unstable.framing import SUPERSEDED, Superseded, decode
-from wraft.transport.common.unstable.peer_protocol import PeerProtocol
-from wraft.transport.common.unstable.peer_table import PeerTable
+from wraft.transport.common.fencing import Comparison
+from wraft.transport.common.framing import SUPERSEDED, Superseded, decode
+from wraft.transport.common.peer_protocol import PeerProtocol
+from wraft.transport.common.peer_table import PeerTable
 from wraft.transport.tcp._connection import TlsConnection
-from wraft.transport.tcp._control_frames import Identity, PeerInfo
+from wraft.transport.tcp._control_frames import PeerIdentity, PeerInfo
 
 TcpEvent = (
     PeerConnected
@@ -42,11 +42,11 @@ _SUPERSEDED: Final = bytes([SUPERSEDED])
 
 
 @dataclass(eq=False)
-class Peering:
+class TcpSession:
     """A connection to a peer."""
 
     connection: TlsConnection
-    identity: Identity
+    identity: PeerIdentity
     """The peer's."""
     name: str
     """The connection's, which the server has chosen."""
@@ -69,12 +69,12 @@ class Peering:
         self.connection.receive = receive
 
 
-# mypy checks the bound before it knows the types of the properties of `Peering`.
+# mypy checks the bound before it knows the types of the properties of `TcpSession`.
 @dataclass(eq=False, repr=False, kw_only=True)
-class TcpPeers(PeerTable[Peering]):  # type: ignore[type-var]
+class TcpPeers(PeerTable[TcpSession]):  # type: ignore[type-var]
     """Chooses one TCP connection to each peer."""
 
-    wants: Callable[[Peering], bool]
+    wants: Callable[[TcpSession], bool]
     """Whether a connection is allowed, and needed by this member or by the peer."""
     _lost: dict[str, str] = field(default_factory=dict)
     """The name of the latest connection to each peer that this member has lost."""
@@ -84,67 +84,69 @@ class TcpPeers(PeerTable[Peering]):  # type: ignore[type-var]
 
     # --------------------------------------------------------------------------------- a connection
 
-    def add(self, connection: TlsConnection, identity: Identity, name: str) -> Peering | None:
+    def add(
+        self, connection: TlsConnection, identity: PeerIdentity, name: str
+    ) -> TcpSession | None:
         """Add an authenticated connection. Returns None if it leads to an older incarnation."""
         peer = identity.member
-        peering = Peering(connection, identity, name, self._make_protocol(peer, connection))
+        session = TcpSession(connection, identity, name, self._make_protocol(peer, connection))
         comparison = self.fence.seen.add(peer, identity.incarnation)
         if comparison is Comparison.OLDER:
-            self._supersede(peering)
+            self._supersede(session)
             return None
         if comparison is Comparison.NEWER and peer in self.current:
             self.drop_older(self.current[peer])
-        peering.receive = partial(self._on_first_frame, peering)
-        return peering
+        session.receive = partial(self._on_first_frame, session)
+        return session
 
-    def choose(self, peering: Peering, info: PeerInfo) -> None:
+    def choose(self, session: TcpSession, info: PeerInfo) -> None:
         """Handle the peer's first `PeerInfo`. The chooser then uses the connection or closes it."""
-        peering.info = info
-        if self.member > peering.peer:
+        session.info = info
+        if self.member > session.peer:
             return
-        current = self.current.get(peering.peer)
-        if not self.wants(peering) or (
+        current = self.current.get(session.peer)
+        if not self.wants(session) or (
             current is not None
-            and current.identity.process == peering.identity.process
+            and current.identity.process == session.identity.process
             and current.name != info.lost
         ):
-            peering.connection.close()
+            session.connection.close()
         else:
-            self._use(peering)
-            peering.protocol.on_opened()
+            self._use(session)
+            session.protocol.on_opened()
 
-    def _on_first_frame(self, peering: Peering, frame: bytes) -> None:
+    def _on_first_frame(self, session: TcpSession, frame: bytes) -> None:
         """The peer has chosen this connection. Or it says that a newer incarnation of us runs."""
         if frame[:1] == _SUPERSEDED:
             superseded = decode(frame)
             if isinstance(superseded, Superseded):
-                self.fence.on_frame(peering.protocol, superseded)
+                self.fence.on_frame(session.protocol, superseded)
             return
-        self._use(peering)
-        peering.protocol.receive(frame)
+        self._use(session)
+        session.protocol.receive(frame)
 
-    def _use(self, peering: Peering) -> None:
-        current = self.current.get(peering.peer)
+    def _use(self, session: TcpSession) -> None:
+        current = self.current.get(session.peer)
         if current is not None:
             self.drop(current, LossReason.RESTARTED, "the peer has connected again")
-        self.current[peering.peer] = peering
-        peering.receive = peering.protocol.receive  # Directly, because this is the hot path.
-        peering.connection.on_drained = peering.protocol.on_drained
+        self.current[session.peer] = session
+        session.receive = session.protocol.receive  # Directly, because this is the hot path.
+        session.connection.on_drained = session.protocol.on_drained
 
     # --------------------------------------------------------------------------------- what happens
 
     def tick(self, now: float) -> None:
         """Run the periodic checks of all connections."""
-        for peering in list(self.current.values()):
-            if self.wants(peering):
-                peering.protocol.tick(now)
+        for session in list(self.current.values()):
+            if self.wants(session):
+                session.protocol.tick(now)
             else:
-                self.drop(peering, LossReason.UNNEEDED, "neither member needs the connection")
+                self.drop(session, LossReason.UNNEEDED, "neither member needs the connection")
 
     def _on_connected(self, protocol: PeerProtocol) -> None:
         self.current[protocol.peer].connection.settle()
         super()._on_connected(protocol)
 
-    def _remove(self, peering: Peering, reason: LossReason, detail: str) -> None:
-        self._lost[peering.peer] = peering.name
-        super()._remove(peering, reason, detail)
+    def _remove(self, session: TcpSession, reason: LossReason, detail: str) -> None:
+        self._lost[session.peer] = session.name
+        super()._remove(session, reason, detail)

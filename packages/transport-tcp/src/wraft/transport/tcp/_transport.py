@@ -6,8 +6,8 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from wraft.transport.common import ConnectionSettings, PeerStats
-from wraft.transport.common.unstable import safe_repr
-from wraft.transport.common.unstable.member_transport import MemberTransport
+from wraft.transport.common.member_transport import MemberTransport
+from wraft.transport.common.redaction import safe_repr
 from wraft.transport.tcp._addresses import Address, OwnAddresses, parse_address, parse_addresses
 from wraft.transport.tcp._certificates import Keyring
 from wraft.transport.tcp._client_connection import Admit, ClientConnection, Served, admit_none
@@ -76,7 +76,7 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
     ) -> None:
         """Start listening, and connect to the other members in the background.
 
-        :param node_id: this member's id, see `wraft.transport.common.new_member_id`
+        :param node_id: this member's id, see `wraft.transport.common.new_node_id`
         :param deliver: called with the sender and the payload of each message
         :param peers_changed: called with the connected peers after each change
         :raises RuntimeError: it was called before.

@@ -4,7 +4,7 @@ A process uses `native.NativeTransport`, and a page `browser.BrowserTransport`.
 `wraft.transport.common` has the events and settings that all transports share.
 """
 
-from wraft.transport.common.unstable import IceServer
+from wraft.transport.common.settings import IceServer
 from wraft.transport.webrtc._events import (
     IntroducerChanged,
     IntroducerRejected,

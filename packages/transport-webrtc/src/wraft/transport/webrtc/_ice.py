@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 import msgspec
 
-from wraft.transport.common.unstable import IceServer, ice_url_kind
+from wraft.transport.common.settings import IceServer, ice_url_kind
 
 MAX_NAMED_URLS = 16
 """How many of an introducer's URLs are used. Each adds to the cost of every attempt to connect."""

@@ -11,17 +11,18 @@ from collections.abc import Awaitable, Callable, Sequence
 from random import SystemRandom
 
 from wraft.transport.common import ConnectionSettings, PeerStats
-from wraft.transport.common.unstable import IceServer, safe_repr
-from wraft.transport.common.unstable.member_transport import MemberTransport
-from wraft.transport.webrtc._events import IntroducerState, IntroducerStatus, TransportEvent
-from wraft.transport.webrtc._mesh.mesh import Mesh
-from wraft.transport.webrtc._mesh.peers import Peering, WebRTCConnection
-from wraft.transport.webrtc._signalling.addresses import (
+from wraft.transport.common.introducer_addresses import (
     ADDRESS_DESCRIPTION,
     address_with_token,
     is_broker_address,
     is_introducer_address,
 )
+from wraft.transport.common.member_transport import MemberTransport
+from wraft.transport.common.redaction import safe_repr
+from wraft.transport.common.settings import IceServer
+from wraft.transport.webrtc._events import IntroducerState, IntroducerStatus, TransportEvent
+from wraft.transport.webrtc._mesh.mesh import Mesh
+from wraft.transport.webrtc._mesh.peers import WebRTCConnection, WebRTCSession
 from wraft.transport.webrtc._signalling.frames import OpenSocket, Socket, SocketOwner
 
 _ICE_URL = re.compile("(stun|turn)s?:.")
@@ -87,7 +88,7 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC):
     ) -> None:
         """Start connecting in the background, and return immediately.
 
-        :param node_id: this member's id, see `wraft.transport.common.new_member_id`
+        :param node_id: this member's id, see `wraft.transport.common.new_node_id`
         :param deliver: called with the sender and the payload of each message
         :param peers_changed: called with the connected peers after each change
         :raises RuntimeError: it was called before.
@@ -171,7 +172,9 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC):
     @property
     def introducers(self) -> tuple[IntroducerStatus, ...]:
         """The status of each introducer. Empty before `start`."""
-        return tuple(introducer.status for introducer in self._mesh.introducers) if self._mesh else ()
+        return (
+            tuple(introducer.status for introducer in self._mesh.introducers) if self._mesh else ()
+        )
 
     @property
     def error(self) -> str | None:
@@ -185,7 +188,9 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC):
     # ----------------------------------------------------------------------------- the mesh's I/O
 
     @abstractmethod
-    def _connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> WebRTCConnection:
+    def _connect(
+        self, session: WebRTCSession, ice_servers: Sequence[IceServer]
+    ) -> WebRTCConnection:
         """See `Connect`."""
 
     @abstractmethod

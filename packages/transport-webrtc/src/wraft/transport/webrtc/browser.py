@@ -7,10 +7,10 @@ from typing import Any
 import js
 from pyodide.ffi import JsException, create_proxy
 
-from wraft.transport.common.unstable import IceServer
+from wraft.transport.common.settings import IceServer
 from wraft.transport.webrtc._browser.connection import BrowserConnection
 from wraft.transport.webrtc._browser.event_handlers import EventHandlers
-from wraft.transport.webrtc._mesh.peers import Peering
+from wraft.transport.webrtc._mesh.peers import WebRTCSession
 from wraft.transport.webrtc._signalling.frames import Socket, SocketOwner
 from wraft.transport.webrtc._transport import MeshTransport
 
@@ -60,8 +60,10 @@ class BrowserTransport(MeshTransport):
         await super().stop()
         await asyncio.sleep(0)  # the event handlers are destroyed in the next turn of the loop
 
-    def _connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> BrowserConnection:
-        return BrowserConnection(peering, ice_servers)
+    def _connect(
+        self, session: WebRTCSession, ice_servers: Sequence[IceServer]
+    ) -> BrowserConnection:
+        return BrowserConnection(session, ice_servers)
 
     def _open_websocket(self, address: str, owner: SocketOwner) -> Socket:
         return BrowserSocket(address, owner)

@@ -10,8 +10,8 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from importlib.util import find_spec
 
-from wraft.transport.common.unstable import IceServer
-from wraft.transport.webrtc._mesh.peers import Peering
+from wraft.transport.common.settings import IceServer
+from wraft.transport.webrtc._mesh.peers import WebRTCSession
 from wraft.transport.webrtc._mqtt.broker_socket import BrokerSocket
 from wraft.transport.webrtc._native.compatibility import check_internals
 from wraft.transport.webrtc._signalling.frames import Socket, SocketOwner
@@ -21,7 +21,7 @@ try:
     from websockets.asyncio.client import ClientConnection
     from websockets.exceptions import ConnectionClosed, WebSocketException
 
-    from wraft.transport.common.unstable.native import connect_websocket
+    from wraft.transport.common.native import connect_websocket
 
     check_internals()  # The next import already uses some of them.
     from wraft.transport.webrtc._native.connection import NativeConnection
@@ -52,8 +52,10 @@ class NativeTransport(MeshTransport):
                 name="aiomqtt",
             )
 
-    def _connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> NativeConnection:
-        return NativeConnection(peering, ice_servers, on_closing=self._track)
+    def _connect(
+        self, session: WebRTCSession, ice_servers: Sequence[IceServer]
+    ) -> NativeConnection:
+        return NativeConnection(session, ice_servers, on_closing=self._track)
 
     def _open_websocket(self, address: str, owner: SocketOwner) -> Socket:
         return NativeSocket(address, owner, on_closing=self._track)

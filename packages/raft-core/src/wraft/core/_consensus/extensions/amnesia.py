@@ -3,14 +3,14 @@
 A storage that does not fsync can lose its newest records when its process is killed, and what it
 loads afterwards still looks valid. Terms and votes survive, because such a storage writes synced
 records to a slower, safer place, but acknowledged entries may be lost. After such a crash
-(``Journal.unclean_shutdown``), the member is *recovering* and starts a new *memory epoch*.
-``docs/explanation/durability.md`` explains why these rules are sufficient:
+(`Journal.unclean_shutdown`), the member is *recovering* and starts a new *memory epoch*.
+`docs/explanation/durability.md` explains why these rules are sufficient:
 
 - A recovering member votes for nobody, itself included. Otherwise it is a normal follower.
 - Its replies contain its memory epoch. When the leader first sees a new epoch, it forgets what the
   member acknowledged in earlier ones. Delayed replies from an earlier epoch are ignored.
 - At that moment the leader sets a goal: its commit index, or the first entry of its term if that is
-  higher. When the member has the leader's log up to the goal, the leader sends it ``Recovered``.
+  higher. When the member has the leader's log up to the goal, the leader sends it `Recovered`.
 
 The member thus has everything that it may have acknowledged before it votes again. Its
 acknowledgements in the new epoch count normally, because all entries up to the goal are committed.
@@ -100,7 +100,7 @@ def on_recovered(raft: RaftState, leader: NodeId, message: Recovered) -> None:
 
 
 def note_recovering(raft: RaftState, peer: NodeId, *, recovering: bool) -> None:
-    """Record whether ``peer`` reports that it is recovering."""
+    """Record whether `peer` reports that it is recovering."""
     raft.is_routine = False
     if recovering:
         raft.amnesia.recovering_members.add(peer)
@@ -122,7 +122,7 @@ def was_alone(raft: RaftState) -> bool:
     """Whether the entry that adds members to a cluster of one is not durable yet.
 
     Messages to the new members wait for it. After a crash the journal must show that there are
-    others, or this member would recover alone (``on_start``).
+    others, or this member would recover alone (`on_start`).
     """
     return (
         raft.configuration_index > raft.pending_writes.durable_index
@@ -139,7 +139,7 @@ def finish_own_recovery(raft: RaftState, leadership: Leadership) -> None:
 
 
 def set_goal(raft: RaftState, leadership: Leadership, peer: NodeId) -> None:
-    """Set the index that ``peer`` must reach before it votes, should it be recovering."""
+    """Set the index that `peer` must reach before it votes, should it be recovering."""
     raft.amnesia.goals[peer] = max(raft.commit_index, leadership.term_start)
 
 
@@ -152,7 +152,7 @@ def check_epoch(
 ) -> bool:
     """Record a peer's memory epoch. Return False if the reply is from an earlier one.
 
-    This can be skipped for a peer that is not recovering and is still in its ``checked_epoch``.
+    This can be skipped for a peer that is not recovering and is still in its `checked_epoch`.
     """
     known = raft.amnesia.memory_epochs.get(peer, 0)
     if message.memory_epoch < known:
@@ -169,7 +169,7 @@ def check_epoch(
 
 
 def finish_recovery(raft: RaftState, peer: NodeId, message: AppendReply) -> None:
-    """Send ``Recovered`` to a recovering peer if this reply shows that it has reached its goal.
+    """Send `Recovered` to a recovering peer if this reply shows that it has reached its goal.
 
     If the message is lost, the peer's next reply triggers it again.
     """

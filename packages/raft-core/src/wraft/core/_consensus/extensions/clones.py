@@ -3,16 +3,16 @@
 A copied browser profile, a copied data directory or a restored virtual machine starts with a
 journal that lacks the entries, votes and terms that the original has written since. If it
 continued, it could vote twice in a term, or elect a leader that lacks a committed entry. If it
-stops, it is just a crashed member, which a new one replaces (``membership.automatic``).
+stops, it is just a crashed member, which a new one replaces (`membership.automatic`).
 
 No storage can tell that it is a copy. Transports compare the starts of a member
-(``_journal.startup``), and the leader notices a peer that has forgotten something:
+(`_journal.startup`), and the leader notices a peer that has forgotten something:
 
 - the peer rejects an entry that it has acknowledged, or
-- it replies in an earlier memory epoch than before (``extensions.amnesia``).
+- it replies in an earlier memory epoch than before (`extensions.amnesia`).
 
 A delayed reply looks the same, so the leader only sends what it knows, and the peer decides.
-``docs/reference/limits.md`` describes the limits.
+`docs/reference/limits.md` describes the limits.
 """
 
 from wraft.core._consensus.progress import PeerProgress
@@ -30,7 +30,9 @@ def check_rejection(
     term = raft.log.term_at(index)
     if rejection.hint_index < index and term is not None:
         epoch = raft.amnesia.memory_epochs.get(peer, 0)
-        raft.send((peer,), Acknowledged(term=raft.term, index=index, entry_term=term, memory_epoch=epoch))
+        raft.send(
+            (peer,), Acknowledged(term=raft.term, index=index, entry_term=term, memory_epoch=epoch)
+        )
 
 
 def send_epoch(raft: RaftState, peer: NodeId, epoch: int) -> None:

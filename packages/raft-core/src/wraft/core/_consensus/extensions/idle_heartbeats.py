@@ -1,6 +1,6 @@
 """Fewer heartbeats in an idle cluster, so that open windows and phones use little power.
 
-A leader is *idle* if, for ``Config.idle_after``, the log has not grown and no peer has connected or
+A leader is *idle* if, for `Config.idle_after`, the log has not grown and no peer has connected or
 disconnected. It then sends one heartbeat per election timeout, marked as idle. Its followers wait
 two extra election timeouts, so voters still miss three heartbeats before they start an election. A
 new entry or connection ends the idle period in the same step.
@@ -14,7 +14,7 @@ This is safe, because members only wait longer:
 
 - The safety of elections does not depend on timing. A follower that misses the end of an idle
   period merely uses the longer timeout once.
-- Check-quorum allows for the longer silence, including just after it ends (``leader``).
+- Check-quorum allows for the longer silence, including just after it ends (`leader`).
 """
 
 from typing import Final
@@ -24,7 +24,7 @@ from wraft.core._consensus.state import Leadership, RaftState
 from wraft.core._wire.messages import AppendEntries
 
 INTERVAL: Final = 1.0
-"""An idle leader's heartbeat interval, as a fraction of ``election_timeout``."""
+"""An idle leader's heartbeat interval, as a fraction of `election_timeout`."""
 
 
 def on_append_entries(raft: RaftState, message: AppendEntries) -> None:
@@ -33,7 +33,7 @@ def on_append_entries(raft: RaftState, message: AppendEntries) -> None:
 
 
 def was_idle_within(raft: RaftState, seconds: float) -> bool:
-    """Whether this leader was idle, and so expected few replies, within the last ``seconds``."""
+    """Whether this leader was idle, and so expected few replies, within the last `seconds`."""
     return raft.now - raft.idleness.busy_since < seconds
 
 

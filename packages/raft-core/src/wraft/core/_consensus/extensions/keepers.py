@@ -1,12 +1,12 @@
-"""Kept clusters: the voters are keepers (``wraft.core._keeper``), and any member may lead.
+"""Kept clusters: the voters are keepers (`wraft.core._keeper`), and any member may lead.
 
-This module contains the ways in which the paper's handlers differ for keepers, and ``fetching``
+This module contains the ways in which the paper's handlers differ for keepers, and `fetching`
 replaces the election timeout.
 
 A keeper that lies or was rolled back can vote twice, and so let members write two histories. Terms
 therefore have a random part: two leaders still get different terms, so an index and a term still
 identify a whole log (paper, 5.3), and Raft's own checks keep the histories apart. A member that
-finds a conflict with one of its committed entries stops with ``Diverged``.
+finds a conflict with one of its committed entries stops with `Diverged`.
 """
 
 from collections.abc import Iterator
@@ -78,7 +78,7 @@ def extra_timeout(raft: RaftState) -> float:
 
 
 def term_starts(raft: RaftState, last: Index) -> tuple[tuple[Index, Term], ...]:
-    """Return where the newest random terms begin, up to ``last``, which is not compacted."""
+    """Return where the newest random terms begin, up to `last`, which is not compacted."""
     log, snapshot = raft.log, raft.snapshot
     compacted, after = ((), 0) if snapshot is None else (snapshot.term_starts, snapshot.index)
     later = (
@@ -123,7 +123,7 @@ def learner_interval(raft: RaftState, *, usual: float) -> float:
 
 
 def has_leaders_entry(raft: RaftState, index: Index) -> bool:
-    """Whether this member's log agrees with the leader's up to ``index``.
+    """Whether this member's log agrees with the leader's up to `index`.
 
     Its earlier acknowledgements prove nothing, because a clone can run undetected where keepers
     vote. Only an entry from the leader's term does.
@@ -132,10 +132,12 @@ def has_leaders_entry(raft: RaftState, index: Index) -> bool:
 
 
 def replaces_committed(raft: RaftState, index: Index, term: Term) -> bool:
-    """Whether this member has committed an entry with a different term at ``index``."""
+    """Whether this member has committed an entry with a different term at `index`."""
     own = raft.log.term_at(index)
     if index < raft.log.base_index and raft.snapshot is not None and term & ROUND_MASK:
-        own = max((term for start, term in raft.snapshot.term_starts if start <= index), default=None)
+        own = max(
+            (term for start, term in raft.snapshot.term_starts if start <= index), default=None
+        )
     return index <= raft.commit_index and own not in (None, term)
 
 
@@ -174,7 +176,7 @@ def is_uploading(raft: RaftState) -> bool:
 
 
 def on_snapshot_reply(raft: RaftState, progress: PeerProgress, reply: SnapshotReply) -> None:
-    """Repair a keeper's copy, or finish a transfer, for which it sends no ``AppendReply``."""
+    """Repair a keeper's copy, or finish a transfer, for which it sends no `AppendReply`."""
     sent = progress.snapshot or progress.upload
     if not reply.digest:
         newest = 0 if raft.snapshot is None else raft.snapshot.index

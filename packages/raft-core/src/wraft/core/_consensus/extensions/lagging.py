@@ -1,6 +1,6 @@
 """Detects voters that do not keep up, and so do not count towards fault tolerance.
 
-A voter *lags* if it lacks an entry that was committed ``Config.storage_timeout`` ago, or if it has
+A voter *lags* if it lacks an entry that was committed `Config.storage_timeout` ago, or if it has
 not replied for longer than that. Only the leader can know this. It names these voters in each
 AppendEntries, so that all members report the same status. The algorithm does not depend on it.
 """

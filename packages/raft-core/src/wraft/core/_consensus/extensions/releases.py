@@ -1,12 +1,12 @@
 """Switching between releases, and members that cannot apply an entry.
 
 Each entry is applied by the release in the last configuration before it
-(``_release.catalog``). A member with a newer release *offers* it in its header, once it has
+(`_release.catalog`). A member with a newer release *offers* it in its header, once it has
 migrated a copy of its state. The leader switches when all members offer the same release, so until
 then any of them can go back to its earlier program.
 
 Where members cannot be restarted in turn, one offer suffices: see
-``Config.switch_immediately``. If that is a learner, an older voter continues to lead on its behalf.
+`Config.switch_immediately`. If that is a learner, an older voter continues to lead on its behalf.
 A cluster that began without a release never gets one, as nobody knows what code applied its log.
 
 A member may still receive an entry that it cannot apply, for example if it was started with an
@@ -20,7 +20,7 @@ leader returns the results of commands:
   voter. The outdated member then leads until the other has caught up.
 
 If no voter can apply the entry, there is no leader. Skipping it is left to an operator
-(``wraft.core.recovery``), because another member may have applied it, and a client may have
+(`wraft.core.recovery`), because another member may have applied it, and a client may have
 seen its result.
 """
 
@@ -77,7 +77,9 @@ def lets_others_campaign(raft: RaftState) -> bool:
 
 def outdated_members(raft: RaftState) -> frozenset[NodeId]:
     """Return the members that cannot apply all entries, as far as this one knows."""
-    return frozenset(replica for replica in raft.configuration.replicas if not may_lead(raft, replica))
+    return frozenset(
+        replica for replica in raft.configuration.replicas if not may_lead(raft, replica)
+    )
 
 
 # --- switching to a newer release -----------------------------------------------------------------
@@ -107,7 +109,9 @@ def next_release(raft: RaftState) -> Release | None:
     """Return the release that the leader should switch to now, if any."""
     offers = _offers(raft)
     if blocking_members(raft):
-        offers = {member: new for member, new in offers.items() if _switches_immediately(raft, member)}
+        offers = {
+            member: new for member, new in offers.items() if _switches_immediately(raft, member)
+        }
     return _newest(offers)
 
 
@@ -115,7 +119,9 @@ def blocking_members(raft: RaftState) -> tuple[NodeId, ...]:
     """Return the members that do not offer the newest release that another one offers."""
     offers = _offers(raft)
     newest = _newest(offers)
-    return tuple(replica for replica in sorted(raft.configuration.replicas) if offers.get(replica) != newest)
+    return tuple(
+        replica for replica in sorted(raft.configuration.replicas) if offers.get(replica) != newest
+    )
 
 
 def members_releases(raft: RaftState) -> dict[NodeId, int]:

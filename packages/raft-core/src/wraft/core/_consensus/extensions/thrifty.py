@@ -2,7 +2,7 @@
 
 A commit needs only a quorum. Sending each entry to the other members as well does not speed it up,
 and costs a message and a reply, so they get one batch a few milliseconds later. This module only
-delays messages, so it cannot affect safety. ``Config.thrifty_delay`` enables it.
+delays messages, so it cannot affect safety. `Config.thrifty_delay` enables it.
 
 How the quorum is chosen:
 
@@ -15,12 +15,12 @@ How the quorum is chosen:
 
 When the others get the entries:
 
-- ``thrifty_delay`` after the first entry was held back, or sooner: with a heartbeat or a new commit
+- `thrifty_delay` after the first entry was held back, or sooner: with a heartbeat or a new commit
   index, or when one of them needs the entries for a read. A slow quorum therefore delays a commit
-  by at most ``thrifty_delay``.
+  by at most `thrifty_delay`.
 - Only entries after the last batch are held back. A member that is behind catches up normally.
 
-Read rounds (``_consensus.reads``) are held back in the same way. If a member of the quorum cannot
+Read rounds (`_consensus.reads`) are held back in the same way. If a member of the quorum cannot
 accept new entries (its window is full, it is being probed, or it needs a snapshot), everything goes
 to all members immediately, until the next heartbeat chooses a new quorum.
 """
@@ -54,7 +54,7 @@ def schedule_notice(raft: RaftState, leadership: Leadership, fast: FastQuorum) -
 
 
 def limit_compaction(raft: RaftState, index: Index) -> Index:
-    """Return how far up to ``index`` the log may be compacted: held-back entries must stay."""
+    """Return how far up to `index` the log may be compacted: held-back entries must stay."""
     fast = None if raft.leadership is None else raft.leadership.thrifty
     return index if fast is None else min(index, fast.sent_to_all)
 
@@ -62,7 +62,7 @@ def limit_compaction(raft: RaftState, index: Index) -> Index:
 def start_sending(
     raft: RaftState, leadership: Leadership, fast: FastQuorum, *, to_all: bool
 ) -> frozenset[NodeId] | None:
-    """Return None to hold back from ``fast.others``, or else the voters that lack a read round.
+    """Return None to hold back from `fast.others`, or else the voters that lack a read round.
 
     :param to_all: all peers get a message in this step anyway
     """

@@ -2,13 +2,13 @@
 
 Up to the target size, members vote; all others are learners. The leader follows these rules:
 
-- A member is *stable* or *transient*, according to its ``Config.voter_priority``. If any member is
+- A member is *stable* or *transient*, according to its `Config.voter_priority`. If any member is
   stable, only those vote, because transient ones often leave together. They give up their votes
-  once a stable member has become a voter, or has been connected for ``Config.replacement_timeout``.
+  once a stable member has become a voter, or has been connected for `Config.replacement_timeout`.
   Of two stable members only one votes, since each would need the other.
-- The cluster grows by promoting the learners with the highest ``Config.voter_priority``, and among
+- The cluster grows by promoting the learners with the highest `Config.voter_priority`, and among
   those, the ones that have been connected longest.
-- Such a learner replaces a voter that has been gone for ``Config.replacement_timeout``, which
+- Such a learner replaces a voter that has been gone for `Config.replacement_timeout`, which
   returns as a learner. A transient voter is replaced as soon as it disconnects, because after the
   next one there might be no majority left to change the voters.
 - A voter yields to a learner with a higher priority that has been connected for the same timeout,
@@ -16,17 +16,17 @@ Up to the target size, members vote; all others are learners. The leader follows
   tolerates as many failures as before. A sole voter yields only to a stable member, because it
   gives up the ability to continue alone.
 - A volatile member never returns to vote, so it is replaced as soon as it disconnects. It is
-  promoted only among its kind (``ranking``), or to replace one of them.
+  promoted only among its kind (`ranking`), or to replace one of them.
 - Having been connected longer is no reason to replace a voter, because every change has a cost.
 
-If a peer connects while the cluster has ``Config.max_members``, it displaces a disconnected
+If a peer connects while the cluster has `Config.max_members`, it displaces a disconnected
 learner. That learner gets no tombstone, so it rejoins when it returns.
 
-An operator's choice takes precedence: a role set by ``Admin.change_members`` stays until a change
+An operator's choice takes precedence: a role set by `Admin.change_members` stays until a change
 sets a target size, except that such a voter is still replaced if it is gone. While a transient
 member votes by an operator's choice, other transient ones may also vote.
 
-A member that has lost its storage restarts with the same name and a new id (``name_of``). It
+A member that has lost its storage restarts with the same name and a new id (`name_of`). It
 never reuses the old id, because it could then vote twice in a term, or lack entries that it had
 acknowledged. Instead it catches up as a learner, and then a single change swaps the two ids. The
 old id gets a tombstone, so it never votes again.
@@ -130,7 +130,7 @@ def next_learners(raft: RaftState, leadership: Leadership) -> Configuration | No
 def _evictable(raft: RaftState, leadership: Leadership) -> list[NodeId]:
     """Return the disconnected learners, except keepers, longest silent first.
 
-    ``Config.learner_timeout`` alone does not free their places, because it restarts with each new
+    `Config.learner_timeout` alone does not free their places, because it restarts with each new
     leader, and a visitor may lead for only a few seconds.
     """
     away = set(raft.configuration.learners) - raft.connected - {raft.node_id}
@@ -283,8 +283,8 @@ def next_exchange(
     All voters must be connected.
 
     :param stable: the voters, and the learners that can become voters and have been connected for
-        ``Config.replacement_timeout``; best first
-    :param priorities: the ``Config.voter_priority`` of each of these
+        `Config.replacement_timeout`; best first
+    :param priorities: the `Config.voter_priority` of each of these
     """
     if configuration.is_joint:
         return None
@@ -332,10 +332,10 @@ def next_growth(
 
     Voters are added in a single change, and only up to an odd number: two voters stop when either
     fails, which is worse than one. Removed members are never added again, and
-    ``configuration.target_size`` overrides ``target_size``.
+    `configuration.target_size` overrides `target_size`.
 
     A peer with the name of a disconnected voter may soon replace it, so it becomes a learner even
-    beyond ``max_members``.
+    beyond `max_members`.
 
     :param connected: all connected peers, members or not
     :param caught_up: the learners that can become voters, best first
@@ -381,7 +381,7 @@ def next_replacement(
     The number of voters is unchanged, so if an old majority is reachable, so is a new one.
 
     :param caught_up: the learners that can become voters
-    :param lost: the voters that have been gone for ``Config.replacement_timeout``
+    :param lost: the voters that have been gone for `Config.replacement_timeout`
     """
     if configuration.is_joint or not lost:
         return None
@@ -416,7 +416,7 @@ def may_be_successor(raft: RaftState, leadership: Leadership, learner: NodeId) -
 
     If so, the learner waits to replace that member, which it could not do as an additional voter.
     It need not wait if the other member has acknowledged a configuration that includes the learner,
-    since both are then running, or if another voter with that name is running (``with_own_names``).
+    since both are then running, or if another voter with that name is running (`with_own_names`).
     """
     name = name_of(learner)
     if not name or name == name_of(raft.node_id):

@@ -1,18 +1,18 @@
-"""How a cluster starts: by ``Admin.bootstrap``, or by forced recovery from a survivor.
+"""How a cluster starts: by `Admin.bootstrap`, or by forced recovery from a survivor.
 
 A member with an empty journal cannot tell whether its cluster has yet to be created, or whether it
 lost its disk and cannot reach the others. Meeting other empty members proves nothing. So only an
 operator starts a cluster, once, on a member that becomes its only voter and then adds the others.
 
 Until they vote, a committed entry is on only one disk. A new or recovered cluster that expects more
-voters can therefore start with ``Configuration.awaits_voters``, which makes its leader reject
+voters can therefore start with `Configuration.awaits_voters`, which makes its leader reject
 commands. The flag is in the log, so it survives a restart. The first non-joint configuration with
 several voters or a keeper clears it; a joint one still needs the first voter to elect a leader.
 
-Before a forced recovery (``wraft.core.recovery``), leaderless members ask each other where
+Before a forced recovery (`wraft.core.recovery`), leaderless members ask each other where
 their logs end. This *log survey* decides nothing, but helps an operator choose the survivor with
 the most complete log. RequestVote carries the same numbers, but recovering members do not send it.
-The survivor then starts a new *generation* of terms (``removal.on_other_generation``).
+The survivor then starts a new *generation* of terms (`removal.on_other_generation`).
 """
 
 from wraft.core._consensus.configuration import Configuration, encode_configuration
@@ -81,8 +81,18 @@ def start_survey(raft: RaftState, survey: LogSurvey) -> None:
 def on_log_survey(raft: RaftState, sender: NodeId, _survey: LogSurvey) -> None:
     """Reply, in any role, once everything in the summary is durable."""
     log, committed = raft.log, raft.commit_index
-    closed = any(configuration.is_closed for index, configuration in raft.configurations if index <= committed)
-    summary = LogSummary(last_log_index=log.last_index, last_log_term=log.last_term, commit_index=committed, recovering=raft.amnesia.recovering, closed=closed)
+    closed = any(
+        configuration.is_closed
+        for index, configuration in raft.configurations
+        if index <= committed
+    )
+    summary = LogSummary(
+        last_log_index=log.last_index,
+        last_log_term=log.last_term,
+        commit_index=committed,
+        recovering=raft.amnesia.recovering,
+        closed=closed,
+    )
     raft.send((sender,), summary, durable=True)
 
 

@@ -25,7 +25,7 @@ from wraft.core._consensus.membership.automatic import next_configuration, next_
 from wraft.core._consensus.progress import PeerProgress
 from wraft.core._consensus.quorum import majority_value
 from wraft.core._consensus.state import CatchUpRound, Leadership, PendingChange, RaftState
-from wraft.core._types import LOCAL, CONFIGURATION, MAX_METADATA_BYTES, Entry, NodeId, is_keeper
+from wraft.core._types import CONFIGURATION, LOCAL, MAX_METADATA_BYTES, Entry, NodeId, is_keeper
 from wraft.core._wire.messages import (
     DONE,
     REFUSED,
@@ -45,7 +45,7 @@ def on_change(
 ) -> None:
     """Start the change, or reject the request.
 
-    :param origin: the member that forwards the request, or ``LOCAL``
+    :param origin: the member that forwards the request, or `LOCAL`
     """
     change = leadership.change
     if change is not None and change.request.name == request.name:

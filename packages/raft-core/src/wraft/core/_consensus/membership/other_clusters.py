@@ -1,17 +1,17 @@
 """Keeping clusters that share a network separate.
 
-Every message has a ``Header``. A member ignores the message, including its term, if:
+Every message has a `Header`. A member ignores the message, including its term, if:
 
 - The two members belong to different clusters, whose terms and logs are unrelated. Clusters can
   share a key if two members each bootstrapped one, if a recovery was forced on two survivors, or if
-  a backup was restored (``wraft.core.recovery``).
+  a backup was restored (`wraft.core.recovery`).
 - They belong to different apps, or only one of them to a draft. If only one of them has a cluster,
   the other stops.
 
 A new member adopts its leader's cluster until it has a configuration. The entries from before a
 forced recovery do not name its survivor, so the member stores that separately: another recovery may
 have different entries with the same terms. Generations are distinguished by their terms
-(``removal.on_other_generation``).
+(`removal.on_other_generation`).
 
 Two clusters stay separate until an operator stops one of them. Its members can then join the other
 with empty storages.
@@ -82,7 +82,7 @@ def wrong_app(what: str, its_app: str, own_app: str) -> WrongApp:
 def wrong_mode(what: str, *, is_draft: bool) -> WrongApp:
     """Return the error for a member that expects real data and has found a draft, or vice versa.
 
-    :param is_draft: whether ``what`` is the draft
+    :param is_draft: whether `what` is the draft
     """
     if is_draft:
         return WrongApp(
@@ -97,7 +97,10 @@ def wrong_mode(what: str, *, is_draft: bool) -> WrongApp:
 
 
 def check_app(what: str, its: Header | Configuration, own: Header) -> None:
-    """:raises WrongApp: a member with this header must not join ``what``"""
+    """Check that two headers name the same app, and agree on whether it is a draft.
+
+    :raises WrongApp: a member with this header must not join `what`
+    """
     if are_other_apps(its.app, own.app):
         raise wrong_app(what, its.app, own.app)
     if its.app != ANY_APP and its.is_draft != own.is_draft:
@@ -116,7 +119,7 @@ def why_refused(own: Header, other: Header) -> str | None:
 def may_join(raft: RaftState, peer: NodeId, own: Header) -> bool:
     """Whether a connected peer can become a member, as far as this leader knows.
 
-    :param own: this leader's ``own_header``
+    :param own: this leader's `own_header`
     """
     if is_keeper(peer):
         return False  # Only an operator adds keepers.

@@ -27,7 +27,7 @@ _FAULT_TOLERANT_SIZE: Final = 3
 class Ranking:
     """The effective priorities of the members, as this member sees them during one step.
 
-    :param lost: the voters that have been gone for ``Config.replacement_timeout``. Until then, a
+    :param lost: the voters that have been gone for `Config.replacement_timeout`. Until then, a
         volatile voter's successor is expected
     """
 
@@ -53,7 +53,7 @@ class Ranking:
         self._has_enough_volatile = len(set(stable).difference(lost)) >= self.min_volatile
 
     def priority_of(self, member: NodeId) -> int:
-        """Return a member's effective ``Config.voter_priority``."""
+        """Return a member's effective `Config.voter_priority`."""
         header = self._headers.get(member, NO_HEADER)
         if not header.is_volatile:
             return header.voter_priority

@@ -27,7 +27,7 @@ def notify_removed(raft: RaftState, peers: Iterable[NodeId]) -> None:
 def on_removed_sender(raft: RaftState, sender: NodeId, message: Message) -> None:
     """Ignore a removed member's message, including its term, and tell it that it was removed.
 
-    A ``Removal`` gets no reply, or two members that each consider the other removed would reply
+    A `Removal` gets no reply, or two members that each consider the other removed would reply
     forever. It is accepted if it has a newer generation: the sender then survived a forced
     recovery, and may have been removed only by entries that it never received.
     """
@@ -77,7 +77,7 @@ def on_other_generation(raft: RaftState, sender: NodeId, message: WithTerm) -> b
       vote or a reply must not raise the terms of the old cluster.
     - A member that already has a term belongs to the old cluster, even if the survivor did not know
       of it. The new cluster may lack what it committed and acknowledged, so it treats the message
-      as a ``Removal``.
+      as a `Removal`.
     """
     if message.term < raft.term:
         is_member = bool(raft.configuration.voters)  # A new member cannot know who was removed.

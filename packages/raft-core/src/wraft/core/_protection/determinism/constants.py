@@ -1,6 +1,6 @@
-"""Finds the calls that computed a global, such as ``TODAY = date.today()``.
+"""Finds the calls that computed a global, such as `TODAY = date.today()`.
 
-``reachable`` finds the global, but its value does not reveal where it came from. The calls ran
+`reachable` finds the global, but its value does not reveal where it came from. The calls ran
 before any check started, and importing the module again could have side effects, so this reads the
 source. It follows other globals and imports, but does not look inside functions.
 """
@@ -36,7 +36,9 @@ def calls_behind(
                 used = [(owner, node.id)]
             elif isinstance(node, ast.ImportFrom):
                 origin = resolve_name("." * node.level + (node.module or ""), owner.__package__)
-                names = (alias.name for alias in node.names if (alias.asname or alias.name) == variable)
+                names = (
+                    alias.name for alias in node.names if (alias.asname or alias.name) == variable
+                )
                 used = [(sys.modules.get(origin), name) for name in names]
             todo += [name for name in used if name not in todo]
     return calls

@@ -21,7 +21,7 @@ _replaced: Final[list[tuple[object, str, object, object]]] = []
 
 
 def muted(function: Callable[P, T]) -> Callable[P, T]:
-    """Return a function like this one, in which ``print``, logging and breakpoints do nothing."""
+    """Return a function like this one, in which `print`, logging and breakpoints do nothing."""
 
     def run(*args: P.args, **kwargs: P.kwargs) -> T:
         with _lock:

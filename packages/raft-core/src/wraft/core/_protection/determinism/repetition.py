@@ -10,7 +10,7 @@ from wraft.core._values.equality import difference
 
 
 def check_migrate(kind: Any, data: object, version: int) -> str | None:
-    """Return why ``kind.migrate`` would convert this data differently on two members, or None."""
+    """Return why `kind.migrate` would convert this data differently on two members, or None."""
 
     def run() -> object:
         try:

@@ -107,7 +107,7 @@ def _functions(watch: Watch) -> Iterator[FunctionType]:
 
 
 def _with_reordering(code: CodeType) -> CodeType | None:
-    """Return ``code`` with the added calls, or None if its source is unavailable."""
+    """Return `code` with the added calls, or None if its source is unavailable."""
     source = "".join(linecache.getlines(code.co_filename))
     changed = _compile(code.co_filename, source).get((code.co_qualname, code.co_firstlineno))
     return changed if changed is not None and changed.co_freevars == code.co_freevars else None
@@ -120,8 +120,14 @@ def _compile(file: str, source: str) -> dict[tuple[str, int], CodeType]:
 
     def link(code: CodeType) -> CodeType:
         # Embedding the object as a constant avoids adding a name to the user's module.
-        constants = [link(constant) if isinstance(constant, CodeType) else constant for constant in code.co_consts]
-        constants = [_run if type(constant) is str and constant == _PLACEHOLDER else constant for constant in constants]
+        constants = [
+            link(constant) if isinstance(constant, CodeType) else constant
+            for constant in code.co_consts
+        ]
+        constants = [
+            _run if type(constant) is str and constant == _PLACEHOLDER else constant
+            for constant in constants
+        ]
         linked = code.replace(co_consts=tuple(constants))
         if code.co_name != "<lambda>":  # Several lambdas can share a line.
             found[code.co_qualname, code.co_firstlineno] = linked
@@ -138,7 +144,7 @@ def _compile(file: str, source: str) -> dict[tuple[str, int], CodeType]:
 
 
 def _add_calls(node: ast.AST, file: str) -> None:
-    """Wrap each child that ``node`` iterates over in a call."""
+    """Wrap each child that `node` iterates over in a call."""
 
     def wrap(value: ast.expr) -> ast.expr:
         if isinstance(value, ast.Starred):

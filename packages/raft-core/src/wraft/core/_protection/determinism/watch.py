@@ -1,7 +1,7 @@
 """Watches which functions a State's code calls, and which variables it changes.
 
-It uses ``sys.setprofile``, so it sees only its own thread and patches nothing in ``time`` or
-``random``. It sees no calls while another profiler is active. Python does not trace a profile
+It uses `sys.setprofile`, so it sees only its own thread and patches nothing in `time` or
+`random`. It sees no calls while another profiler is active. Python does not trace a profile
 function, so coverage cannot be measured for the code that it runs.
 """
 
@@ -44,7 +44,7 @@ _FORBIDDEN: Final = {
     **dict.fromkeys(("datetime.now", "datetime.utcnow", "datetime.today", "date.today"), _CLOCK),
     **dict.fromkeys(("posix.urandom", "nt.urandom", "posix.getrandom"), _RANDOM),
 }
-"""C functions. ``uuid`` and ``secrets`` ultimately call ``urandom``."""
+"""C functions. `uuid` and `secrets` ultimately call `urandom`."""
 
 _ZONE: Final = (
     "uses this device's time zone, which differs between members. Name a zone: use "
@@ -76,7 +76,7 @@ _VARIABLE: Final = dict | list | set | deque | bytearray | count | int | float |
 
 
 class Watch:
-    """Watches a ``with`` block. Afterwards, ``error`` is the first nondeterminism found, or None.
+    """Watches a `with` block. Afterwards, `error` is the first nondeterminism found, or None.
 
     :param kind: the class of the State
     """
@@ -265,7 +265,7 @@ def _globals_of(code: CodeType) -> tuple[tuple[str, int | None], ...]:  # pragma
 
 
 def _fingerprint(value: Any) -> object:
-    """Return a value that changes whenever ``value`` does, or None for functions and the like."""
+    """Return a value that changes whenever `value` does, or None for functions and the like."""
     if isinstance(value, random.Random):
         return None if isinstance(value, random.SystemRandom) else value.getstate()
     if isinstance(value, _VARIABLE | Struct | tzinfo) or is_dataclass(type(value)):

@@ -1,4 +1,4 @@
-"""What ``wraft release`` does. It runs on the developer's machine, and pages do not get it."""
+"""What `wraft release` does. It runs on the developer's machine, and pages do not get it."""
 
 from collections.abc import Callable
 

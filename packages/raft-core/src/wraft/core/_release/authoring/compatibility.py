@@ -110,7 +110,7 @@ def _check_data(earlier: Sequence[Loaded], release: Loaded, say: Say) -> None:
 
 
 def _check_current_commands(release: Loaded) -> None:
-    """The next release will pass the commands of this one to ``migrate_command``."""
+    """The next release will pass the commands of this one to `migrate_command`."""
     for command, _ in _commands(types_of_apply(release.state)[0]):
         data = msgpack.encode(command)
         try:
@@ -124,7 +124,10 @@ def _check_current_commands(release: Loaded) -> None:
 
 
 def check_app_name(name: str, kind: type) -> None:
-    """:raises ReleaseError: the State could not open the data of the app with this name"""
+    """Check that the State has kept its app's name.
+
+    :raises ReleaseError: the State could not open the data of the app with this name
+    """
     if name != app_name_of_class(kind):
         raise ReleaseError(
             f'Existing data belongs to the app "{name}". To keep that name, add this to '
@@ -147,7 +150,9 @@ def _compare_routes(old: Loaded, previous: Loaded, new: Loaded, say: Say) -> Non
         return
     if not (hasattr(previous.state, "migrate") or hasattr(new.state, "migrate")):
         return
-    first, second = (StateDecoder(type(release.state), release.number) for release in (previous, new))
+    first, second = (
+        StateDecoder(type(release.state), release.number) for release in (previous, new)
+    )
     for data, _ in _states(old.state):
         try:
             direct = second.decode(data, old.number)
@@ -326,12 +331,14 @@ def _commands(kind: Any) -> Iterator[tuple[Any, bool]]:
             command = decode_builtins(data)
             if optional and isinstance(command, dict):
                 yield example | command, is_valid  # A made-up value may equal the default.
-                command = {name: argument for name, argument in command.items() if name not in optional}
+                command = {
+                    name: argument for name, argument in command.items() if name not in optional
+                }
             yield command, is_valid
 
 
 def _converted(state: Any, data: bytes, number: int, say: Say) -> Any:
-    """Return what ``migrate_command`` makes of a command, or None if there is nothing to check."""
+    """Return what `migrate_command` makes of a command, or None if there is nothing to check."""
     given = f"{decode_builtins(data)} of release {number}"
     try:
         first, second = (state.migrate_command(decode_builtins(data), number) for _ in range(2))
@@ -384,7 +391,9 @@ def _states(empty: Any) -> Iterator[tuple[bytes, bool]]:
         yield empty.snapshot(), True
         return
     yield msgpack.encode(empty), True
-    yield from (_encode(example, type(empty)) for example in _examples(inspect.type_info(type(empty))))
+    yield from (
+        _encode(example, type(empty)) for example in _examples(inspect.type_info(type(empty)))
+    )
 
 
 def _encode(example: Any, kind: Any) -> tuple[bytes, bool]:

@@ -1,4 +1,4 @@
-"""Adds releases to a ``_releases`` folder, and deletes them."""
+"""Adds releases to a `_releases` folder, and deletes them."""
 
 import re
 import shutil
@@ -23,7 +23,9 @@ class ReleaseFolders:
 
     def packages(self) -> list[Path]:
         """Return the packages that have a release."""
-        return [folder.parent for folder in self._source.glob(f"*/{RELEASES}") if releases_in(folder)]
+        return [
+            folder.parent for folder in self._source.glob(f"*/{RELEASES}") if releases_in(folder)
+        ]
 
     def files(self) -> dict[str, str]:
         """Return the files of all releases."""
@@ -43,7 +45,7 @@ class ReleaseFolders:
         write_files(self._source, files)
 
     def discard(self, patterns: Sequence[str], say: Say) -> None:
-        """See ``discard_releases``."""
+        """See `discard_releases`."""
         manifests = sorted(self._source.glob(f"*/{RELEASES}/*/__init__.py"))
         discard_releases([manifest.parent for manifest in manifests], patterns, say)
 
@@ -54,7 +56,9 @@ def discard_releases(copies: Sequence[Path], patterns: Sequence[str], say: Say) 
     :raises ReleaseError: a pattern matches none
     """
     for pattern in patterns:
-        if not (found := [copy for copy in copies if fnmatch(copy.name, pattern) and copy.exists()]):
+        if not (
+            found := [copy for copy in copies if fnmatch(copy.name, pattern) and copy.exists()]
+        ):
             raise ReleaseError(f"--discard {pattern}: there is no release with this name")
         for copy in found:
             names = sorted({*discarded_in(copy.parent), copy.name})
@@ -86,5 +90,7 @@ def discarded_in(folder: Path) -> list[str]:
     """Return the names of the releases that were deliberately deleted from a folder."""
     path = folder / _DISCARDED
     return (
-        [match[0] for match in RELEASE_NAME.finditer(path.read_text("utf-8"))] if path.is_file() else []
+        [match[0] for match in RELEASE_NAME.finditer(path.read_text("utf-8"))]
+        if path.is_file()
+        else []
     )

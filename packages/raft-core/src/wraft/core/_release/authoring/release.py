@@ -119,7 +119,7 @@ def restore_releases(kind: type, others: Sequence[Path], discard: Sequence[str],
 
 
 def _place_of(kind: type) -> tuple[Path, str]:
-    """Return the folder of a State's releases, and ``Sources.home``."""
+    """Return the folder of a State's releases, and `Sources.home`."""
     if (sources := sources_of(kind)) is None:
         raise ReleaseError(f"{kind.__name__} has no source file")
     return sources.folder / RELEASES, sources.home
@@ -239,7 +239,7 @@ def _compare_modules(code: Code, copy: Copy) -> None:
 class _Globals:
     """Describes global values, so that equal ones look the same in the original and in a copy.
 
-    ``equality`` cannot compare them, because a copy has its own classes and functions.
+    `equality` cannot compare them, because a copy has its own classes and functions.
 
     :param modules: the names of the State's modules
     :param prefix: what precedes those names in this copy
@@ -255,7 +255,9 @@ class _Globals:
         variables = dict(vars(module))
         for key, value in vars(module).items():
             if isinstance(value, type) and value.__module__ == module.__name__:
-                variables |= {f"{key}.{inner}": attribute for inner, attribute in vars(value).items()}
+                variables |= {
+                    f"{key}.{inner}": attribute for inner, attribute in vars(value).items()
+                }
         found = {}
         for key, value in variables.items():
             if "__" in key:

@@ -1,4 +1,4 @@
-"""Checks the conditions on ``version`` in ``migrate`` and ``migrate_command``.
+"""Checks the conditions on `version` in `migrate` and `migrate_command`.
 
 It reads their source, because made-up data does not reach a step that depends on the data.
 """
@@ -16,7 +16,7 @@ _HOOKS: Final = ("migrate", "migrate_command")
 
 
 class _Step(NamedTuple):
-    """A condition such as ``version < 3``."""
+    """A condition such as `version < 3`."""
 
     text: str
     last: int

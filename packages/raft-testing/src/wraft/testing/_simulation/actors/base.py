@@ -23,7 +23,7 @@ class Actor(ABC):
     def _repeat_at_member(
         self, kind: str, mean: float, action: Callable[[NodeId, Random], None]
     ) -> None:
-        """Like ``RandomEvents.repeat``, but pass ``action`` a random started member, if any."""
+        """Like `RandomEvents.repeat`, but pass `action` a random started member, if any."""
 
         def act(rng: Random) -> None:
             name = self._cluster.pick(rng)

@@ -26,7 +26,7 @@ _RETRY = 0.1
 class _Callers(Actor):
     """Clients that wait for replies.
 
-    After ``stop`` there are no faults, so every new request is retried until it succeeds.
+    After `stop` there are no faults, so every new request is retried until it succeeds.
     """
 
     def __init__(self, cluster: SimulatedCluster, rng: Random) -> None:
@@ -235,7 +235,7 @@ class QueueWriters(Actor):
         self._releases: dict[int, int] = {}
         """The release number of the program that added each command."""
         self._unknown: set[int] = set()
-        """Commands that ended with ``OutcomeUnknown``."""
+        """Commands that ended with `OutcomeUnknown`."""
 
     def start(self) -> None:
         for name, member in self._cluster.members.items():

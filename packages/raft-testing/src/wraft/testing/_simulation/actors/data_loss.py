@@ -214,7 +214,7 @@ class LostMajorities(Actor):
     def _start_history(self, survivor: SimulatedMember, before: Restored, agreed: Index) -> None:
         """Start the new generation's client history with all of the survivor's commands.
 
-        Commands up to entry ``agreed`` had the same position on all members. Later ones may be
+        Commands up to entry `agreed` had the same position on all members. Later ones may be
         lost, even if they were acknowledged.
         """
         history = self._cluster.histories[-1]
@@ -226,7 +226,7 @@ class LostMajorities(Actor):
 
 
 def _replay(journal: Restored, last: Index, survivor: SimulatedMember) -> list[int]:
-    """Apply the commands of a journal up to the entry ``last``, and return their names."""
+    """Apply the commands of a journal up to the entry `last`, and return their names."""
     ledger = survivor.program()
     machine = StateMachine(ledger, max_clients=survivor.max_clients)
     first = 0
@@ -240,7 +240,7 @@ def _replay(journal: Restored, last: Index, survivor: SimulatedMember) -> list[i
 
 
 class Corruptions(Actor):
-    """Corrupts a member's state, as a nondeterministic ``apply`` would."""
+    """Corrupts a member's state, as a nondeterministic `apply` would."""
 
     def start(self) -> None:
         self._repeat_at_member("corrupt", self._profile.corrupt_every, self._corrupt)

@@ -165,7 +165,7 @@ class Edits(Actor):
         self._restart(name, _CLEAN_STOP, random_delay(rng, 2 * self._profile.down_time))
 
     def _restart(self, name: NodeId, grace: float, down: float) -> None:
-        """Restart a member. With seconds of ``grace``, stop like ``wraft run``."""
+        """Restart a member. With seconds of `grace`, stop like `wraft run`."""
         member = self._cluster.members[name]
         if grace and member.driver and member.running and not member.paused:
             member.driver.step_down()
@@ -193,6 +193,12 @@ def _stop_others(cluster: SimulatedCluster, program: type[FirstProgram]) -> None
 def _newest_release(cluster: SimulatedCluster) -> int:
     """Return the number of the newest release in any member's log."""
     members = cluster.members.values()
-    stored = [configuration for member in members for _, configuration in member.storage.durable.configurations()]
+    stored = [
+        configuration
+        for member in members
+        for _, configuration in member.storage.durable.configurations()
+    ]
     current = [member.raft.configuration for member in members if member.raft]
-    return max(configuration.release.number for configuration in stored + current if configuration.release)
+    return max(
+        configuration.release.number for configuration in stored + current if configuration.release
+    )

@@ -17,7 +17,7 @@ from wraft.core import InvalidConfig, StorageError
 from wraft.storage.indexeddb import this_browser
 from wraft.storage.localstorage import local_area
 from wraft.transport.common import JsonDecoder
-from wraft.transport.common.unstable import LINK_QUERY
+from wraft.transport.common.cluster_key import LINK_QUERY
 from wraft.web._shell.hosts.parent_page import Instruction, ParentPage
 from wraft.web._shell.hosts.tab import Ending, Tab, last_used
 from wraft.web._shell.model.link_rotation import choose_kind
@@ -224,12 +224,12 @@ class AppHost:
         text = str(location.hash)
         fragment = parse_fragment(text)
         runner = self._tab.runner
-        viewing = self._tab.viewing
+        viewer = self._tab.viewer
         if find_owner_secret(text) is not None:
             location.reload()
-        elif viewing is not None and (fragment.view_key == viewing.key or text.startswith("#/")):
-            _set_address(format_fragment(str(viewing.key), fragment.route))
-            viewing.set_route(fragment.route)
+        elif viewer is not None and (fragment.view_key == viewer.key or text.startswith("#/")):
+            _set_address(format_fragment(str(viewer.key), fragment.route))
+            viewer.set_route(fragment.route)
         elif runner is None or fragment.view_key or fragment.key not in {None, runner.store.key}:
             location.reload()
         elif fragment.key is not None:

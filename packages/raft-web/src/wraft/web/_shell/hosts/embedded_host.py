@@ -19,7 +19,7 @@ from pyodide.code import run_js
 
 from wraft.core import Stopped
 from wraft.core.unstable import Level
-from wraft.transport.common.unstable import LINK_QUERY, parse_invitation
+from wraft.transport.common.cluster_key import LINK_QUERY, parse_invitation
 from wraft.web._shell.hosts.tab import Ending, Tab, last_used
 from wraft.web._shell.page.urls import introducer_urls, own_link, parse_fragment, repair_link
 from wraft.web._shell.runtime.pyodide_event_loop import FastWebLoop, allow_late_timers, install
@@ -229,9 +229,9 @@ class EmbeddedHost:
         presenter = self._tab.presenter
         if presenter is None:
             raise Stopped(self.error)
-        if presenter.keeping is None:
+        if presenter.handover is None:
             raise ValueError("This room is devices-only. Create one with join(..., keepers=[...])")
-        await presenter.keeping.keep()
+        await presenter.handover.keep()
 
     # --- events ---------------------------------------------------------------------------------
 

@@ -24,7 +24,7 @@ from wraft.transport.webrtc.browser import BrowserTransport
 from wraft.web._shell.page.urls import introducer_urls
 from wraft.web._shell.session.presenter import Presenter
 from wraft.web._shell.session.runner import MemberRunner
-from wraft.web._shell.session.viewing import Viewing
+from wraft.web._shell.session.viewer_session import ViewerSession
 from wraft.web._shell.storage.cluster_store import Bookmark, ClusterStore, last_bookmark
 from wraft.web._shell.ui.document import Document
 from wraft.web.app import Page
@@ -70,7 +70,7 @@ class Tab:
 
     def __init__(self, document: Document) -> None:
         self.runner: MemberRunner | None = None
-        self.viewing: Viewing | None = None
+        self.viewer: ViewerSession | None = None
         self.listeners = Listeners()
         self.other_tabs: OtherTabs
         """Coordination with the tabs that have the cluster last passed to `run`."""
@@ -155,8 +155,8 @@ class Tab:
     async def view(self, page: Page, key: ViewKey, route: str) -> None:
         """Show the data of a view-only link until the page is closed."""
         keepers = introducer_urls(self._document.settings.keepers, self._document.address)
-        self.viewing = Viewing(self._document, page, key, route, local_area)
-        await self.viewing.run(keepers, BrowserPlatform(), self._token())
+        self.viewer = ViewerSession(self._document, page, key, route, local_area)
+        await self.viewer.run(keepers, BrowserPlatform(), self._token())
 
     def store(self, key: str) -> ClusterStore:
         """Return what this browser stores about a cluster."""
@@ -177,8 +177,8 @@ class Tab:
         if self.presenter is not None:
             self.presenter.poll()
             self._on_poll()
-        if self.viewing is not None:
-            self.viewing.poll()
+        if self.viewer is not None:
+            self.viewer.poll()
         self._document.flush()
         interval = HIDDEN_POLL_INTERVAL if self._document.is_hidden() else POLL_INTERVAL
         self._next_poll = asyncio.get_event_loop().call_later(interval, self._poll)

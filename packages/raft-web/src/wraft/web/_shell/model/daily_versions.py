@@ -11,8 +11,7 @@ from typing import Any, Final
 
 from wraft.core import Status
 from wraft.core.host import Contents
-from wraft.storage.localstorage import QUOTA, Area, usage
-from wraft.storage.localstorage.unstable import keys_under
+from wraft.storage.localstorage import QUOTA, Area, keys_under, usage
 from wraft.web._shell.storage.cluster_store import DAILY_VERSIONS, bookmarks_of, has_data
 from wraft.web._shell.storage.data_file import encode_file
 

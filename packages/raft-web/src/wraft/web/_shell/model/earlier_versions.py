@@ -23,8 +23,8 @@ from wraft.core import StorageError
 from wraft.core.errors import StorageFull, Superseded
 from wraft.core.host import Contents, Timeline, prepare_bootstrap
 from wraft.core.unstable import Codec, Converter, releases_of
-from wraft.storage.localstorage.unstable import keys_under
-from wraft.transport.common import new_key, new_member_id
+from wraft.storage.localstorage import keys_under
+from wraft.transport.common import new_key, new_node_id
 from wraft.web._shell.model.daily_versions import DailyVersions, is_empty
 from wraft.web._shell.model.ownership import Ownership
 from wraft.web._shell.storage.cluster_store import (
@@ -92,7 +92,7 @@ async def open_copy(text: str, new: ClusterStore, empty: Any) -> None:
             commands.decode_all([convert(timer.command, timer.version)])
             if number < highest:
                 timeline.update({number: timer})
-    member = new_member_id(secrets.token_hex(4))  # with a name: see `identify_member`
+    member = new_node_id(secrets.token_hex(4))  # with a name: see `identify_member`
     try:
         await prepare_bootstrap(new.open(member), member, Contents(state, timeline, metadata))
     except StorageError:
@@ -119,7 +119,9 @@ class EarlierVersions:
         self.store = store
         self.missing = missing
         self.daily = DailyVersions(
-            store.area, store.app, lambda: [candidate.name for candidate in (store, *store.earlier())]
+            store.area,
+            store.app,
+            lambda: [candidate.name for candidate in (store, *store.earlier())],
         )
         self._scheduler = scheduler
         self._make_state = make_state
@@ -242,7 +244,11 @@ class EarlierVersions:
         stored = _stored_versions(self.store)
         same = [other for other in stored if other.text == version.text]
         if version.source == "journal":  # Pending changes wait for it, so its source must be kept.
-            same = [other for other in same if other.source == "journal" and other.reason == version.reason]
+            same = [
+                other
+                for other in same
+                if other.source == "journal" and other.reason == version.reason
+            ]
         if same:
             return True
         if len(stored) < MAX_VERSIONS:

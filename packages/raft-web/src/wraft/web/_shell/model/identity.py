@@ -161,7 +161,10 @@ class Directory:
     def find(self, name: str) -> Profile | None:
         """Return a person with this name, ignoring case."""
         wanted = name.casefold()
-        return next((profile for profile in self.profiles.values() if profile.name.casefold() == wanted), None)
+        return next(
+            (profile for profile in self.profiles.values() if profile.name.casefold() == wanted),
+            None,
+        )
 
     def name_of(self, person: str, default: str = "") -> str:
         """Return a person's chosen name, else `default`, else a generated name or "Somebody"."""

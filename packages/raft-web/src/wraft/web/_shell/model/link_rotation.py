@@ -35,7 +35,7 @@ from wraft.core import NoLeader, OperationRefused, RaftError, is_keeper
 from wraft.core.errors import MissingRelease, StateFailed, StorageFull, StorageInUse
 from wraft.core.host import CLOSED
 from wraft.transport.common import Kind, new_key
-from wraft.transport.common.unstable import key_bytes, kind_of
+from wraft.transport.common.cluster_key import key_bytes, kind_of
 from wraft.web._shell.model.lost_majority import is_majority_lost, members_of, needs_new_cluster
 from wraft.web._shell.model.ownership import Ownership
 from wraft.web._shell.storage.cluster_store import LINK_NOTES, ClusterStore, PendingChangeStore
@@ -276,7 +276,9 @@ class LinkRotation:
         if CLOSED in admin.metadata:  # An earlier attempt may be using its key already.
             return
         deadline = time.monotonic() + _TIMEOUT  # The next check must include pending changes.
-        while any(queued.error is None for queued in node.host.queued) and time.monotonic() < deadline:  # noqa: ASYNC110  (the queue has no event)
+        while time.monotonic() < deadline:
+            if all(queued.error is not None for queued in node.host.queued):
+                break
             await asyncio.sleep(_SETTLE_DELAY)
         try:  # The new link starts from a snapshot, and the old one cannot be reopened.
             await admin.backup(timeout=_TIMEOUT)

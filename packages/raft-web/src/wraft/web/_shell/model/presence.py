@@ -15,13 +15,14 @@ import secrets
 import time
 from collections.abc import Callable
 from contextlib import suppress
+from operator import attrgetter
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 from msgspec.structs import replace
 
 from wraft.core import MsgpackDecoder, RaftError, Stopped, is_keeper
-from wraft.transport.common.unstable import Count
+from wraft.transport.common.decoding import JsonCount
 from wraft.web._shell.model.identity import (
     COLOURS,
     Identity,
@@ -51,9 +52,9 @@ _MAX_KNOWN: Final = 1000
 class Announcement(msgspec.Struct, frozen=True, array_like=True):
     """What a window says about its person. A new field goes to the end and has a default."""
 
-    number: Count  # increasing, because announcements can be reordered
+    number: JsonCount  # increasing, because announcements can be reordered
     name: str
-    colour: Count
+    colour: JsonCount
     activity: str
     asks: bool = False  # the receiver should reply with its own announcement
     leaves: bool = False
@@ -103,12 +104,18 @@ class People:
         """The others who are here now, by name. A person's last active device counts."""
         people = {
             device.person: Person(
-                device.person, device.name, css_colour(device.colour), device.activity, device.has_name
+                device.person,
+                device.name,
+                css_colour(device.colour),
+                device.activity,
+                device.has_name,
             )
-            for device in sorted(self.devices.values(), key=lambda one: one.number)
+            for device in sorted(self.devices.values(), key=attrgetter("number"))
             if device.person != self.profile.id
         }
-        return tuple(sorted(people.values(), key=lambda person: (person.name.casefold(), person.id)))
+        return tuple(
+            sorted(people.values(), key=lambda person: (person.name.casefold(), person.id))
+        )
 
     @property
     def devices(self) -> dict[str, Announcement]:

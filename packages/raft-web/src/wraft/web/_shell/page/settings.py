@@ -10,7 +10,7 @@ from typing import Any, Final, Literal
 import msgspec
 
 from wraft.transport.common import Durability, Kind, new_key
-from wraft.transport.webrtc.unstable import ADDRESS_DESCRIPTION, is_introducer_address
+from wraft.transport.common.introducer_addresses import ADDRESS_DESCRIPTION, is_introducer_address
 
 _PATH: Final = re.compile(r"\.?/\S*")
 _URL: Final = re.compile(r"(/|https?://[^\s/])\S*")
@@ -81,8 +81,8 @@ class Settings(msgspec.Struct, frozen=True):
         for keeper in keepers:
             if not _WEBSOCKET.fullmatch(keeper):
                 raise ValueError(
-                    f"keepers: {keeper!r} must be a path, like /keeper/v1, or a URL that starts with "
-                    "wss://"
+                    f"keepers: {keeper!r} must be a path, like /keeper/v1, or a URL that starts "
+                    "with wss://"
                 )
         if len(set(keepers)) != len(keepers) or (keepers and len(keepers) % 2 == 0):
             raise ValueError(

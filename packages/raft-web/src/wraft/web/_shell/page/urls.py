@@ -17,7 +17,7 @@ from typing import Final, NamedTuple
 from urllib.parse import urljoin
 
 from wraft.transport.common import InvalidInvitationError, Kind, ViewKey
-from wraft.transport.common.unstable import LINK_QUERY, is_key, parse_invitation, unescape
+from wraft.transport.common.cluster_key import LINK_QUERY, is_key, parse_invitation, unescape
 
 # --- the fragment ---------------------------------------------------------------------------------
 

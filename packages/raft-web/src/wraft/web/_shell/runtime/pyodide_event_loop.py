@@ -10,7 +10,7 @@ from js import MessageChannel, clearTimeout, setTimeout
 from pyodide.ffi import create_proxy
 from pyodide.webloop import PyodideFuture, PyodideTask, WebLoop
 
-from wraft.transport.webrtc.unstable import make_caller
+from wraft.transport.common.browser import make_caller
 from wraft.web._shell.runtime.event_loop import FastLoop
 
 

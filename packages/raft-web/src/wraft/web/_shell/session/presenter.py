@@ -10,12 +10,12 @@ from typing import TYPE_CHECKING, Any
 from wraft.core import is_keeper
 from wraft.core.errors import MissingRelease, StorageFull, StorageInUse
 from wraft.core.recovery import force_new_cluster
-from wraft.storage.localstorage.unstable import free_space
+from wraft.storage.localstorage import free_space
 from wraft.transport.common import Durability, Kind
 from wraft.web import html as h
 from wraft.web._shell.model.borrowed_state import BorrowedState, Stopwatch
 from wraft.web._shell.model.deletions import Deletions
-from wraft.web._shell.model.keeping import Keeping
+from wraft.web._shell.model.handover import KeeperHandover
 from wraft.web._shell.model.link_rotation import LinkRotation, has_newer_link
 from wraft.web._shell.storage.cluster_store import MAX_TITLE, Evict, has_data
 from wraft.web._shell.ui import connection
@@ -29,7 +29,7 @@ from wraft.web._shell.ui.screen import Facts, Screen, decide, recovery_notes
 if TYPE_CHECKING:
     from wraft.core import Node, Status
     from wraft.core.host import Contents
-    from wraft.transport.keeper.unstable import Platform
+    from wraft.transport.keeper import Platform
     from wraft.web._shell.model.earlier_versions import EarlierVersions
     from wraft.web._shell.session.network import Network
     from wraft.web._shell.session.room import MemberRoom
@@ -68,11 +68,11 @@ class Presenter:
         self._version_dialogs = version_dialogs
         self._evict = evict
         self._restart = lambda *decision: restart(partial(self._finish, *decision))
-        self.keeping: Keeping | None = None
+        self.handover: KeeperHandover | None = None
         if network.keepers is not None and store.kind is Kind.KEPT:
             question = connection.other_copy_question(document.settings.noun)
             ask = partial(document.dialog.ask, question)
-            self.keeping = Keeping(document, node, network.keepers, page.make_state(), ask)
+            self.handover = KeeperHandover(document, node, network.keepers, page.make_state(), ask)
         self.rotation = LinkRotation(
             document,
             node,
@@ -86,7 +86,7 @@ class Presenter:
         recover = partial(self._restart, AfterStop.FORCE_NEW_CLUSTER)
         self.new_link = NewLinkDialog(node, self.rotation, store.kind, recover)
         self.invitation = Invitation(
-            document, store.key, self.keeping, self.rotation, self.new_link, platform=platform
+            document, store.key, self.handover, self.rotation, self.new_link, platform=platform
         )
         self.menu = Menu(
             document,
@@ -211,20 +211,20 @@ class Presenter:
         self.rotation.poll()
         self.room.people_bar.update()
         self._keep_title()
-        if self.keeping is not None:  # The user may be in another app, sending the link.
-            self.keeping.poll(status)
+        if self.handover is not None:  # The user may be in another app, sending the link.
+            self.handover.poll(status)
         self._poll_versions(status)
         if self._borrowed is not None:
             self._borrowed.poll(status)
         if not document.is_hidden():
             self.room.pending.watch()  # for changes from before a reload
-            is_cut_off = self.keeping is not None and self.keeping.is_out_of_reach(status)
+            is_cut_off = self.handover is not None and self.handover.is_out_of_reach(status)
             would_fork = is_cut_off or bool(self.rotation.replacement(status))
             # In the demo, the missing windows are one click away.
             self.menu.poll(status, would_fork=would_fork or document.settings.is_demo)
         facts = self._facts()
-        if self.keeping is not None and facts.has_pending and not document.is_hidden():
-            self.keeping.placement.poll(status)
+        if self.handover is not None and facts.has_pending and not document.is_hidden():
+            self.handover.placement.poll(status)
         if facts.introducer == "lost":
             document.check_login()
         if facts.old_link_lacks_release or status.state.newer_commands:
@@ -243,7 +243,7 @@ class Presenter:
     @property
     def _watches_deletions(self) -> bool:
         """Others can join a kept cluster, and clear it, before this device hears of them."""
-        return self._opens_links and (self.rotation.notes.was_shared or self.keeping is not None)
+        return self._opens_links and (self.rotation.notes.was_shared or self.handover is not None)
 
     def _keep_title(self) -> None:
         """Save the title of the page, if the app has changed it."""
@@ -284,18 +284,18 @@ class Presenter:
         document = self.document
         room = self.room
         link = self.rotation
-        keeping = self.keeping
+        handover = self.handover
         status = self.node.status()
         has_app = document.app is not None
         introducer = self.network.introducer_state()
         error = self.network.error(status)
         noun = document.settings.noun
-        if keeping is not None and not has_app and keeping.is_unreachable:
-            error = error or connection.unreachable_keeper_notice(keeping, noun)
+        if handover is not None and not has_app and handover.is_unreachable:
+            error = error or connection.unreachable_keeper_notice(handover, noun)
         unreadable = self._borrowed and self._borrowed.error
         has_waited = self.menu.majority.offers
-        is_gone = keeping is not None and keeping.is_gone(status, has_waited=has_waited)
-        notice = keeping and connection.keeper_notice(keeping, status, noun, is_gone=is_gone)
+        is_gone = handover is not None and handover.is_gone(status, has_waited=has_waited)
+        notice = handover and connection.keeper_notice(handover, status, noun, is_gone=is_gone)
         peers = {} if has_app else self.network.direct.stats()
         versions = self.earlier_versions.set_aside() if link.left_behind else []
         replacement = link.replacement(status)
@@ -329,10 +329,10 @@ class Presenter:
             and room.app_uses_owners
             and room.ownership.should_keep_link,
             has_wrong_owner_link=room.ownership.has_wrong_link,
-            is_kept=keeping is not None,
+            is_kept=handover is not None,
             keeper_error=notice or "",
             is_gone=is_gone,
-            has_newer_copy=keeping is not None and keeping.has_newer_copy,
+            has_newer_copy=handover is not None and handover.has_newer_copy,
             replacement=replacement,
             has_newer_link=seeks_link and has_newer_link(self.store),
             old_link_lacks_release=link.lacks_release,

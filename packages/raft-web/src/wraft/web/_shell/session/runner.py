@@ -14,7 +14,7 @@ from wraft.core.errors import StorageFailed, StorageInUse, Superseded
 from wraft.core.host import Advice
 from wraft.core.unstable import releases_of
 from wraft.storage.localstorage import LocalStorage
-from wraft.transport.common import CombinedTransport, Kind, new_member_id
+from wraft.transport.common import CombinedTransport, Kind, new_node_id
 from wraft.web._shell.model.earlier_versions import EarlierVersions
 from wraft.web._shell.model.identity import Identity
 from wraft.web._shell.session.network import Network
@@ -26,8 +26,7 @@ from wraft.web._shell.ui.version_dialogs import VersionDialogs
 from wraft.web.internals import Internals
 
 if TYPE_CHECKING:
-    from wraft.transport.keeper import KeeperTransport
-    from wraft.transport.keeper.unstable import Platform
+    from wraft.transport.keeper import KeeperTransport, Platform
     from wraft.transport.webrtc.browser import BrowserTransport
     from wraft.web._shell.storage.cluster_store import ClusterStore
     from wraft.web._shell.ui.document import Document
@@ -266,10 +265,10 @@ def identify_member(window: Any, stored: str | None) -> str:
     """
     known = _WINDOW_NAME.fullmatch(str(window.name))
     if window.name and known is None:
-        return stored or new_member_id()
+        return stored or new_node_id()
     origin = str(window.origin)
     name = known[2] if known and known[1] == origin else secrets.token_hex(4)
-    member = stored or new_member_id(name)
+    member = stored or new_node_id(name)
     if name := name_of(member):
         window.name = f"raft-member {origin} {name}"
     return member

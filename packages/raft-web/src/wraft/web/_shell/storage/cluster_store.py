@@ -32,10 +32,9 @@ from wraft.core.recovery import force_new_cluster
 from wraft.storage import indexeddb, localstorage
 from wraft.storage.indexeddb import Browser, IndexedDbStorage
 from wraft.storage.indexeddb.unstable import BACKUP, JOURNAL, SYNCED, journal_prefix
-from wraft.storage.localstorage import Area, LocalStorage
-from wraft.storage.localstorage.unstable import find_member, keys_under
+from wraft.storage.localstorage import Area, LocalStorage, find_member, keys_under
 from wraft.transport.common import Durability, JsonDecoder, cluster_name
-from wraft.transport.common.unstable import durability_of, kind_of
+from wraft.transport.common.cluster_key import durability_of, kind_of
 
 T = TypeVar("T")
 
@@ -495,7 +494,10 @@ async def stored_clusters(area: Area, browser: Browser, app: str) -> list[Stored
         with suppress(msgspec.MsgspecError):
             link = JsonDecoder(ViewLink).decode(area.getItem(item))
             found.append(StoredCluster(link.name, None, link))
-    return sorted(found, key=lambda cluster: (-(cluster.bookmark.used if cluster.bookmark else 0), cluster.name))
+    return sorted(
+        found,
+        key=lambda cluster: (-(cluster.bookmark.used if cluster.bookmark else 0), cluster.name),
+    )
 
 
 def last_bookmark(area: Area, app: str) -> Bookmark | None:

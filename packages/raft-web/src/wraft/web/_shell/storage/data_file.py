@@ -29,7 +29,7 @@ from wraft.core.unstable import (
     serializer_of,
 )
 from wraft.transport.common import JsonDecoder, Kind
-from wraft.transport.common.unstable import Count
+from wraft.transport.common.decoding import JsonCount
 from wraft.web._shell.storage.people import PERSON, Listing, people_in
 
 MAX_FILE_BYTES: Final = 128 * 1024 * 1024
@@ -46,11 +46,11 @@ class BadFile(Exception):
 
 class _File(msgspec.Struct, frozen=True, omit_defaults=True):
     app: str
-    release: Count
+    release: JsonCount
     kind: Kind = Kind.DEVICES
     now: Annotated[float, msgspec.Meta(ge=0, le=_MAX_TIME)] = 0.0
-    next_timer: Count = 1
-    timers: dict[Count, Timer] = {}
+    next_timer: JsonCount = 1
+    timers: dict[JsonCount, Timer] = {}
     people: dict[Name, Listing] = {}
     state: msgspec.Raw = msgspec.Raw()
     snapshot: bytes | None = None
@@ -61,7 +61,9 @@ def encode_file(app: str, contents: Contents, kind: Kind = Kind.DEVICES) -> str:
     state, timeline, metadata = contents
     # A malicious leader can set any numbers, but the file must open: it is the way to escape.
     now = timeline.now if 0 <= timeline.now <= _MAX_TIME else 0.0
-    timers = {n: timer for n, timer in timeline.timers.items() if 0 < n < 2**52 and isfinite(timer.when)}
+    timers = {
+        n: timer for n, timer in timeline.timers.items() if 0 < n < 2**52 and isfinite(timer.when)
+    }
     next_timer = max(timeline.next_timer % 2**52, max(timers, default=0) + 1)
     head = app, releases_of(type(state)).number, kind, now, next_timer, timers, people_in(metadata)
     if isinstance(state, SnapshotState):

@@ -9,7 +9,7 @@ from typing import Final
 from wraft.core import Status, is_keeper
 from wraft.transport.common import ConnectionFailed, LossReason, PeerConnected
 from wraft.transport.webrtc import NotAuthenticated, PeerLeft, TransportEvent
-from wraft.web._shell.model.keeping import Keeping
+from wraft.web._shell.model.handover import KeeperHandover
 from wraft.web._shell.ui.messages import Question
 
 _NO_PATH: Final = frozenset({LossReason.TIMEOUT, LossReason.CLOSED})
@@ -99,9 +99,9 @@ def no_webrtc_notice(status: Status, noun: str) -> str:
     return f"This browser cannot connect directly (it has no WebRTC). {advice}"
 
 
-def keeper_notice(keeping: Keeping, status: Status, noun: str, *, is_gone: bool) -> str:
+def keeper_notice(handover: KeeperHandover, status: Status, noun: str, *, is_gone: bool) -> str:
     """Say why a majority of the keepers stores no changes; "" if that is not known."""
-    keepers = keeping.transport.keepers
+    keepers = handover.transport.keepers
     is_closed = status.closed or any(keeper.is_closed for keeper in keepers)  # A banner says that.
     if not status.keepers or status.error is not None or is_closed:
         return ""
@@ -111,9 +111,9 @@ def keeper_notice(keeping: Keeping, status: Status, noun: str, *, is_gone: bool)
     return errors[0] if 2 * len(errors) > len(keepers) else ""
 
 
-def unreachable_keeper_notice(keeping: Keeping, noun: str) -> str:
+def unreachable_keeper_notice(handover: KeeperHandover, noun: str) -> str:
     silent = f"The server that stores this {noun} cannot be reached. This page tries again."
-    return next((keeper.error for keeper in keeping.transport.keepers if keeper.error), silent)
+    return next((keeper.error for keeper in handover.transport.keepers if keeper.error), silent)
 
 
 def other_copy_question(noun: str) -> Question:

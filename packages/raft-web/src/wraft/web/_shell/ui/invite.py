@@ -18,9 +18,8 @@ from urllib.parse import urlsplit
 
 from wraft.core import STABLE, is_keeper
 from wraft.transport.common import Kind, cluster_name
-from wraft.transport.common.unstable import kind_of
-from wraft.transport.keeper import Unsupported, view_key_of
-from wraft.transport.keeper.unstable import Platform
+from wraft.transport.common.cluster_key import kind_of
+from wraft.transport.keeper import Platform, Unsupported, view_key_of
 from wraft.web import html as h
 from wraft.web._shell.page.urls import introducer_urls, other_links, own_link, owner_link
 from wraft.web._shell.ui.messages import KIND_NAMES, button, dialog, error_text, line, more_view
@@ -28,7 +27,7 @@ from wraft.web._shell.ui.saving import CHANGING_KIND
 
 if TYPE_CHECKING:
     from wraft.core import Status
-    from wraft.web._shell.model.keeping import Keeping
+    from wraft.web._shell.model.handover import KeeperHandover
     from wraft.web._shell.model.link_rotation import LinkRotation
     from wraft.web._shell.page.settings import Settings
     from wraft.web._shell.ui.document import Document
@@ -55,7 +54,7 @@ _LOCAL_NAME: Final = re.compile(r"//[^/:]+\.localhost\b")
 class Invitation:
     """The dialog, for the cluster with this key.
 
-    :param keeping: None for a devices-only cluster
+    :param handover: None for a devices-only cluster
     :param platform: derives the view-only link; without it the dialog offers none
     """
 
@@ -63,7 +62,7 @@ class Invitation:
         self,
         document: Document,
         key: str,
-        keeping: Keeping | None,
+        handover: KeeperHandover | None,
         rotation: LinkRotation,
         new_link: NewLinkDialog,
         *,
@@ -72,7 +71,7 @@ class Invitation:
         self._document = document
         self._noun = document.settings.noun
         self._key = key
-        self._keeping = keeping
+        self._handover = handover
         self._rotation = rotation
         self._new_link = new_link
         self.is_open = self._asks = False
@@ -97,8 +96,8 @@ class Invitation:
         # The question stays if a window joins meanwhile, so that its other links do not move.
         self.is_open = True
         self._asks = self._rotation.is_kind_undecided
-        if self._keeping is not None:
-            self._keeping.on_invite()
+        if self._handover is not None:
+            self._handover.on_invite()
         asyncio.get_running_loop().call_later(_CODE_DELAY, self._make_code)
 
     def close(self) -> None:
@@ -129,17 +128,17 @@ class Invitation:
     def _content(self, facts: Facts) -> h.Child:
         status = facts.status
         error = facts.connection_error
-        keeping = self._keeping
+        handover = self._handover
         title = self._document.data_title
         if len(title) > _MAX_TITLE:
             title = f"{title[: _MAX_TITLE - 1].rstrip()}…"
         heading = f"Invite to “{title}”" if title else f"Invite to this {self._noun}"
         has_keepers = bool(self._document.settings.keepers)
         is_cut_off = not (has_keepers or self._document.has_webrtc())  # No link would work.
-        is_busy = facts.is_changing_kind or (keeping is not None and keeping.is_storing(status))
+        is_busy = facts.is_changing_kind or (handover is not None and handover.is_storing(status))
         is_ready = not (is_cut_off or is_busy or status.closed)
         has_link = self._access == "edit" or bool(status.keepers)  # Viewers read from the keepers.
-        progress = "" if keeping is None else _progress(keeping, status, self._noun)
+        progress = "" if handover is None else _progress(handover, status, self._noun)
         if facts.is_changing_kind:
             progress = CHANGING_KIND.message
         state = line("keeping-state", progress, "quiet", "status")
@@ -153,7 +152,7 @@ class Invitation:
             has_link and self._link("" if status.keepers else error, is_shown=is_ready),
             "view" in self._urls and self._access_choice(),
             self._explain(status),
-            may_move and has_keepers and keeping is None and h.p(offer_kept),
+            may_move and has_keepers and handover is None and h.p(offer_kept),
             has_link
             and h.img(src=code, class_="code", alt="The link's QR code", data_testid="code"),
             self._access == "edit" and self._other_windows(),
@@ -171,7 +170,7 @@ class Invitation:
             self._rotation.notes.is_new and line("link-is-new", _IS_NEW, "together", "status"),
             is_cut_off and line("cut-off", error, "problem", "status"),
             not is_stored and state,
-            keeping is not None and not status.keepers and more_view(_storing_error(keeping)),
+            handover is not None and not status.keepers and more_view(_storing_error(handover)),
             h.div(ways, hidden=not is_ready),
             not facts.is_changing_kind and options,
             h.p(button("Done", "close-invite", self.close, ""), class_="buttons"),
@@ -181,7 +180,7 @@ class Invitation:
         # It always asks first: this dialog shows the links, and no device knows who views them.
         leave = partial(self._new_link.open, Kind.DEVICES)
         return h.p(
-            bool(self._keeping) and button("Keep it only on our devices…", "change-kind", leave),
+            bool(self._handover) and button("Keep it only on our devices…", "change-kind", leave),
             button("Make a new link…", "new-link", self._ask_for_new_link),
             class_="actions",
         )
@@ -194,7 +193,9 @@ class Invitation:
         radio = partial(h.input, type="radio", name="link", on_change=self._choose)
         labels = [
             h.label(
-                radio(value=access, checked=access == self._access, data_testid=f"link-to-{access}"),
+                radio(
+                    value=access, checked=access == self._access, data_testid=f"link-to-{access}"
+                ),
                 " Edit link" if access == "edit" else " View-only link",
             )
             for access in self._urls
@@ -239,7 +240,7 @@ class Invitation:
         introducers = introducer_urls(settings.introducer, self._document.address)
         relays = introducer_urls(settings.keepers, self._document.address)
         command = keep_command(settings, self._key, introducers, relays)
-        if self._keeping is not None or not command:
+        if self._handover is not None or not command:
             return None
         ask = "Ask the owner of this site for a token, and save it in the file "
         summary = f"Keep this {noun} reachable when everybody leaves"
@@ -396,12 +397,12 @@ class Invitation:
             await document.window.navigator.share(link)
 
 
-def _progress(keeping: Keeping, status: Status, noun: str) -> str:
+def _progress(handover: KeeperHandover, status: Status, noun: str) -> str:
     """Say whether the keepers have their copies, and for how long."""
-    keepers = keeping.transport.keepers
-    if keeping.is_storing(status):
+    keepers = handover.transport.keepers
+    if handover.is_storing(status):
         step = (
-            "Waiting for the server…" if keeping.is_unreachable else "Storing the encrypted copy…"
+            "Waiting for the server…" if handover.is_unreachable else "Storing the encrypted copy…"
         )
         return f"{step} Keep this page open."
     if not status.keepers:
@@ -411,9 +412,9 @@ def _progress(keeping: Keeping, status: Status, noun: str) -> str:
     return f"The server deletes its copy of the {noun} {unused}." if days else ""
 
 
-def _storing_error(keeping: Keeping) -> str:
-    failure = f"The last attempt failed: {error_text(keeping.error)}." if keeping.error else ""
-    return next((keeper.error for keeper in keeping.transport.keepers if keeper.error), failure)
+def _storing_error(handover: KeeperHandover) -> str:
+    failure = f"The last attempt failed: {error_text(handover.error)}." if handover.error else ""
+    return next((keeper.error for keeper in handover.transport.keepers if keeper.error), failure)
 
 
 def keep_command(

@@ -19,7 +19,10 @@ _ALONE: Final = "It starts from this device's copy. Anything newer stays on the 
 
 
 class NewLinkDialog:
-    """:param recover: forces a recovery, and then makes a link of the given kind"""
+    """The dialog that replaces the invite link.
+
+    :param recover: forces a recovery, and then makes a link of the given kind
+    """
 
     def __init__(
         self, node: Node[Any], rotation: LinkRotation, kind: Kind, recover: Callable[[Kind], None]

@@ -11,7 +11,7 @@ from wraft.core.errors import StorageInUse
 from wraft.storage.indexeddb import Browser
 from wraft.storage.localstorage import Area, lock_member
 from wraft.transport.common import Durability, InvalidInvitationError, Kind
-from wraft.transport.common.unstable import durability_of, kind_of, parse_invitation
+from wraft.transport.common.cluster_key import durability_of, kind_of, parse_invitation
 from wraft.web import html as h
 from wraft.web._shell.model.earlier_versions import open_copy
 from wraft.web._shell.model.link_rotation import choose_kind, has_newer_link
@@ -305,7 +305,10 @@ class Overview:
 
 
 async def _read(file: Any) -> str:
-    """:raises BadFile: it is too large, or the browser cannot read it"""
+    """Return the text of a file that the user has chosen.
+
+    :raises BadFile: it is too large, or the browser cannot read it
+    """
     if file.size > MAX_FILE_BYTES:
         raise BadFile("This file is too large.")
     try:

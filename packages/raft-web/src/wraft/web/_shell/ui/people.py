@@ -54,7 +54,10 @@ class PeopleBar:
         others = self._people.others
         # One that is left over needs no more space than "+1".
         count = len(others) if len(others) <= MAX_SHOWN + 1 else MAX_SHOWN
-        items = [_item(initials(other.name), other.name, _colour(other.colour)) for other in others[:count]]
+        items = [
+            _item(initials(other.name), other.name, _colour(other.colour))
+            for other in others[:count]
+        ]
         if rest := others[count:]:
             items.append(_item(f"+{len(rest)}", ", ".join(person.name for person in rest)))
         # Nobody knows the initials of a name that the page made up.
@@ -133,7 +136,13 @@ class PeopleBar:
             h.p(f"What you do in this {noun} will count as theirs. If not, choose another name."),
             h.p(
                 button(f"I am {name}", "confirm-person", confirm, "", disabled=is_early),
-                button("No", "reject-person", self._reject, "", on_mount=lambda element: element.focus()),
+                button(
+                    "No",
+                    "reject-person",
+                    self._reject,
+                    "",
+                    on_mount=lambda element: element.focus(),
+                ),
                 class_="buttons",
             ),
             key="question",

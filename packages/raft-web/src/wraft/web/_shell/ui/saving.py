@@ -44,18 +44,24 @@ class _Reach:
             electorates.append(set(status.configuration.outgoing))
         voters = {*status.voters, *status.configuration.outgoing}
         priorities = status.peers.voter_priorities
-        servers = {voter for voter in voters if is_keeper(voter) or priorities.get(voter, 0) >= STABLE}
+        servers = {
+            voter for voter in voters if is_keeper(voter) or priorities.get(voter, 0) >= STABLE
+        }
         behind = {*status.peers.lagging_members, *status.recovery.recovering_members}
         self.members = {*voters, *status.learners}
         self.majority = max(len(electorate) // 2 + 1 for electorate in electorates)
-        self.missing = max(len(electorate) // 2 + 1 - len(electorate & here) for electorate in electorates)
+        self.missing = max(
+            len(electorate) // 2 + 1 - len(electorate & here) for electorate in electorates
+        )
         """How many more voters this device would have to reach for a majority."""
         self.is_alone = all(map(is_keeper, status.connected))
         """No other device is connected. A keeper may be."""
         self.on_servers = bool(voters) and voters == servers
         """All voters are processes or keepers."""
         self.lacks_servers = any(
-            electorate <= servers and 2 * len(electorate & here) <= len(electorate) for electorate in electorates if electorate
+            electorate <= servers and 2 * len(electorate & here) <= len(electorate)
+            for electorate in electorates
+            if electorate
         )
         """The old or the new voters are such servers, and no majority of them is connected."""
         self.voters = len(voters & here - behind)

@@ -220,7 +220,9 @@ def _cached(place: Path, make: Callable[[Path], object], kept: int = _KEPT) -> P
     """Create a cached file if it is missing, evicting the least recently used in its folder."""
     if not place.is_file():
         place.parent.mkdir(parents=True, exist_ok=True)
-        for earlier in sorted(place.parent.iterdir(), key=lambda path: path.stat().st_mtime)[:-kept]:
+        for earlier in sorted(place.parent.iterdir(), key=lambda path: path.stat().st_mtime)[
+            :-kept
+        ]:
             earlier.unlink()
         partial = place.with_suffix(".partial").resolve()
         make(partial)

@@ -34,7 +34,10 @@ def _folders(app: App) -> ReleaseFolders:
 
 
 def check_history(app: App, site: Path | None, say: Say) -> None:
-    """:raises BuildError: the app lacks a release that git or this site has"""
+    """Check that the app still has every release that may have been deployed.
+
+    :raises BuildError: the app lacks a release that git or this site has
+    """
     for place, option, lost in (
         ("the git history", "", _lost_in_git(app, say)),
         (site, f" --from {site}", _lost_in_site(app, site) if site else {}),

@@ -26,9 +26,8 @@ from msgspec.structs import replace
 from websockets.datastructures import Headers
 from websockets.http11 import Request, Response
 
-from wraft.cli.unstable.options import Command, option
-from wraft.introducer import Server
-from wraft.introducer.unstable import KEEPER_PATH, cli, parse_keeper_host, parse_origin
+from wraft.cli.options import Command, option
+from wraft.introducer import KEEPER_PATH, Server, cli, parse_keeper_host, parse_origin
 from wraft.web._tools.builder import BuildError
 
 IMMUTABLE: Final = "public, max-age=31536000, immutable"

@@ -18,7 +18,7 @@ from packaging.utils import canonicalize_name as canonical
 from packaging.utils import parse_wheel_filename
 
 from wraft.transport.common import Kind
-from wraft.transport.webrtc.unstable import is_broker_address
+from wraft.transport.common.introducer_addresses import is_broker_address
 from wraft.web._shell.page.settings import site_json
 from wraft.web._tools.builder import BuildError, Say, concurrently
 from wraft.web._tools.builder.archives import (
@@ -185,7 +185,9 @@ def _check_names(names: Sequence[str], *, is_demo: bool) -> None:
 
 def _uses_broker(options: Options) -> bool:
     given = options.introducer
-    return any(is_broker_address(address) for address in ([given] if isinstance(given, str) else given))
+    return any(
+        is_broker_address(address) for address in ([given] if isinstance(given, str) else given)
+    )
 
 
 def _site_json(options: Options) -> str:
@@ -206,7 +208,9 @@ def app_program(
 ) -> Program:
     """Return the wheels that an app needs beside those of the shell, and what it imports."""
     needed = [wheel for wheel in house.select([distribution], wheels) if wheel not in shell]
-    own = (wheel for wheel in needed if parse_wheel_filename(wheel.name)[0] == canonical(distribution))
+    own = (
+        wheel for wheel in needed if parse_wheel_filename(wheel.name)[0] == canonical(distribution)
+    )
     imports = [statement for wheel in own for statement in imports_of(wheel)]
     if any(statement.split()[1] == "zoneinfo" for statement in imports):
         if not any(wheel.name.startswith("tzdata-") for wheel in needed):

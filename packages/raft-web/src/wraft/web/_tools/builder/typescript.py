@@ -65,7 +65,9 @@ class _Writer:
         kinds = method.parameter_types
         parameters = signature(method.function).parameters
         optional = {kind for kind in kinds if parameters[kind].default is not Parameter.empty}
-        fields = (f"{kind}{'?' if kind in optional else ''}: {self.of(kinds[kind])}" for kind in kinds)
+        fields = (
+            f"{kind}{'?' if kind in optional else ''}: {self.of(kinds[kind])}" for kind in kinds
+        )
         name = "args?" if optional == kinds.keys() else "args"
         arguments = f"{name}: {{ {'; '.join(fields)} }}" if kinds else ""
         result = result_format.format(self.of(method.result_type))

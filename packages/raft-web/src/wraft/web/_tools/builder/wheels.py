@@ -78,12 +78,16 @@ class Wheelhouse:
         :raises BuildError: they contradict each other, or a wheel cannot be built or downloaded
         """
         locked = [wheel for lock, wanted in needs.items() for wheel in self._lock(lock, wanted)]
-        return self.select([requirement for wanted in needs.values() for requirement in wanted], locked)
+        return self.select(
+            [requirement for wanted in needs.values() for requirement in wanted], locked
+        )
 
     def select(self, wanted: Sequence[str], among: Sequence[Path]) -> list[Path]:
         """Like `collect`, but from these wheels and the local packages alone."""
         chosen = self._resolve_offline(wanted, among)
-        by_pin = {f"{_name(wheel)}=={parse_wheel_filename(wheel.name)[1]}": wheel for wheel in among}
+        by_pin = {
+            f"{_name(wheel)}=={parse_wheel_filename(wheel.name)[1]}": wheel for wheel in among
+        }
 
         def wheel_of(name: str) -> Path:
             return self._local_wheel(name) if name in self._local else by_pin[chosen[name].strip()]
@@ -270,7 +274,9 @@ class Wheelhouse:
             # A build backend may change the path of a file, so its content counts too.
             sources = filter(Path.is_file, {*files_of(place), *sources_of(place)})
             secrets = {source.read_bytes() for source in sources} - {b"", *files.values()}
-            private = [name for name in packed if is_hidden(name) or is_private(place / "src" / name)]
+            private = [
+                name for name in packed if is_hidden(name) or is_private(place / "src" / name)
+            ]
             private += [name for name in packed if packed[name] in secrets and name not in private]
             if private:
                 self._pyodide.say(f"leaving out hidden or git-ignored files: {', '.join(private)}")

@@ -28,7 +28,7 @@ from urllib.parse import urlsplit
 import msgspec
 from websockets.http11 import Request
 
-from wraft.cli.unstable.watching import stop_on_signals, watch_files
+from wraft.cli.watching import stop_on_signals, watch_files
 from wraft.introducer import Server, serve
 from wraft.web._tools.builder import BuildError
 from wraft.web._tools.builder.archives import PACKAGES, join_files, split_files

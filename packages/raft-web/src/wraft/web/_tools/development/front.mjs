@@ -5,14 +5,14 @@ import { Windows } from "./windows.mjs";
 const container = document.getElementById("windows");
 const windows = new Windows(container, await siteOrigins(), container.dataset.app);
 
-for (const one of windows.all) {
+for (const appWindow of windows.all) {
   const link = Object.assign(document.createElement("a"), {
     target: "_blank",
     textContent: "Alone",
   });
-  one.part(".controls").append(link);
+  appWindow.part(".controls").append(link);
   windows.addEventListener("change", () => {
-    if (windows.key) link.href = `${one.url}#${windows.key}`;
+    if (windows.key) link.href = `${appWindow.url}#${windows.key}`;
   });
 }
 

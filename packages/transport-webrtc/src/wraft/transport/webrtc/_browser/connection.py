@@ -13,10 +13,10 @@ import js
 import msgspec
 from pyodide.ffi import JsException, to_js
 
-from wraft.transport.common.unstable import IceServer
-from wraft.transport.common.unstable.peer_protocol import LOW_THRESHOLD
+from wraft.transport.common.peer_protocol import LOW_THRESHOLD
+from wraft.transport.common.settings import IceServer
 from wraft.transport.webrtc._browser.event_handlers import EventHandlers, frames
-from wraft.transport.webrtc._mesh.peers import Peering
+from wraft.transport.webrtc._mesh.peers import WebRTCSession
 from wraft.transport.webrtc._signalling.signals import Candidate
 
 _LABEL = "raft"
@@ -33,8 +33,8 @@ class BrowserConnection:
     :raises OSError: the browser rejects the ICE servers, or has reached its connection limit.
     """
 
-    def __init__(self, peering: Peering, ice_servers: Sequence[IceServer]) -> None:
-        self._peering = peering
+    def __init__(self, session: WebRTCSession, ice_servers: Sequence[IceServer]) -> None:
+        self._session = session
         self._steps: deque[Callable[[], Awaitable[None]]] = deque()
         self._task: asyncio.Task[None] | None = None
         self._closed = False
@@ -52,10 +52,10 @@ class BrowserConnection:
         self._send = frames().sender(self._channel)
         self._handlers.on(self._connection, "onicecandidate", self._on_candidate)
         self._handlers.on(self._connection, "onconnectionstatechange", self._on_state)
-        self._handlers.on(self._channel, "onopen", lambda _: self._peering.on_opened())
+        self._handlers.on(self._channel, "onopen", lambda _: self._session.on_opened())
         self._handlers.on_frame(self._channel, self._on_frame)
         self._handlers.on(
-            self._channel, "onbufferedamountlow", lambda _: self._peering.on_drained()
+            self._channel, "onbufferedamountlow", lambda _: self._session.on_drained()
         )
         self._handlers.on(self._channel, "onclose", lambda _: self._end("the channel was closed"))
 
@@ -76,7 +76,7 @@ class BrowserConnection:
         return int(self._channel.bufferedAmount)
 
     def _on_frame(self, size: int) -> None:
-        self._peering.receive(self._memory[:size].tobytes())
+        self._session.receive(self._memory[:size].tobytes())
 
     # ------------------------------------------------------------------------------- the connection
 
@@ -85,7 +85,7 @@ class BrowserConnection:
         if not found or not found.candidate:  # the end of all candidates, or of one kind
             return
         mid, index = found.sdpMid, found.sdpMLineIndex  # JavaScript's null is not None
-        self._peering.on_local_candidate(
+        self._session.on_local_candidate(
             found.candidate,
             mid if isinstance(mid, str) else None,
             index if isinstance(index, int) else None,
@@ -118,9 +118,9 @@ class BrowserConnection:
         if self._task is not None and self._task is not asyncio.current_task():
             self._task.cancel()  # the promises of a closed connection may never settle
         self._connection.close()
-        # The peering refers to this object, too. Python would free such a cycle much later, and
+        # The session refers to this object, too. Python would free such a cycle much later, and
         # Chromium allows a page 500 connections, counting each that is not freed.
-        del self._peering
+        del self._session
 
     def _run_later(self, step: Callable[[], Awaitable[None]]) -> None:
         """Run a step after the ones before it: a candidate needs the description to be set."""
@@ -143,7 +143,7 @@ class BrowserConnection:
 
     async def _describe(self) -> None:
         await self._connection.setLocalDescription()
-        self._peering.on_local_description(self._connection.localDescription.sdp)
+        self._session.on_local_description(self._connection.localDescription.sdp)
 
     async def _take_description(self, kind: str, sdp: str) -> None:
         await self._connection.setRemoteDescription(to_object({"type": kind, "sdp": sdp}))
@@ -161,4 +161,4 @@ class BrowserConnection:
 
     def _end(self, detail: str) -> None:
         if not self._closed:
-            self._peering.on_ended(detail)
+            self._session.on_ended(detail)

@@ -8,36 +8,11 @@ from typing import Any
 from pyodide.code import run_js
 from pyodide.ffi import create_proxy
 
+from wraft.transport.common.browser import make_caller
 from wraft.transport.webrtc._signalling.frames import MAX_FRAME_LENGTH
 
 Proxy = Any
 """A Python function that JavaScript can call until its `destroy` is called."""
-
-
-def make_caller(argument: str) -> Callable[[Proxy], Any]:
-    """Make a function that wraps a proxy in a JavaScript function, for use as an event handler.
-
-    Firefox implements RTCPeerConnection in JavaScript, and its objects accept a proxy as a handler
-    but cannot call it: "({}) is not a function".
-
-    Firefox also dispatches events while a page waits for a synchronous request. If Python made that
-    request (to import a module before the standard library has loaded), Python cannot run, so the
-    call is deferred.
-
-    :param argument: what the proxy gets, in JavaScript: "event", a part of that, or "" for nothing
-    """
-    caller: Callable[[Proxy], Any] = run_js(f"""handler => {{
-      const call = event => {{
-        try {{
-          handler({argument});
-        }} catch (error) {{
-          if (error?.name !== "NoGilError") throw error;
-          setTimeout(call, 0, event);
-        }}
-      }};
-      return call;
-    }}""")
-    return caller
 
 
 _call = make_caller("event")

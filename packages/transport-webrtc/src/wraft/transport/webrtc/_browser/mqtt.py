@@ -15,7 +15,8 @@ import js
 from pyodide.code import run_js
 from pyodide.ffi import JsException, create_proxy, to_js
 
-from wraft.transport.common.unstable.browser import BrowserCipher
+from wraft.transport.common.browser import BrowserCipher
+from wraft.transport.common.introducer_addresses import BrokerAddress
 from wraft.transport.webrtc._mqtt.broker_socket import (
     MAX_PACKET_BYTES,
     BrokerRejected,
@@ -23,7 +24,6 @@ from wraft.transport.webrtc._mqtt.broker_socket import (
     connection_refused,
 )
 from wraft.transport.webrtc._mqtt.room import Publish
-from wraft.transport.webrtc._signalling.addresses import BrokerAddress
 from wraft.transport.webrtc._signalling.frames import SocketOwner
 
 _KEEP_ALIVE = 20

@@ -6,10 +6,12 @@ No I/O and no clock: the transport opens the sockets and connections, and wakes 
 from collections.abc import Callable, Iterable, Sequence
 from random import Random
 
-from wraft.transport.common import ConnectionSettings, LossReason, PeerStats
-from wraft.transport.common.unstable import Callbacks, IceServer, room_id, signalling
-from wraft.transport.common.unstable.fencing import Fence, IncarnationHistory
-from wraft.transport.common.unstable.framing import Incarnation
+from wraft.transport.common import ConnectionSettings, LossReason, PeerStats, signalling
+from wraft.transport.common.cluster_key import room_id
+from wraft.transport.common.events import Callbacks
+from wraft.transport.common.fencing import Fence, IncarnationHistory
+from wraft.transport.common.framing import Incarnation
+from wraft.transport.common.settings import IceServer
 from wraft.transport.webrtc._events import (
     IntroducerState,
     IntroducerStatus,
@@ -22,7 +24,7 @@ from wraft.transport.webrtc._events import (
 from wraft.transport.webrtc._ice import MAX_NAMED_URLS, usable_servers
 from wraft.transport.webrtc._mesh import negotiation
 from wraft.transport.webrtc._mesh.negotiation import MAX_PEERS, Negotiator, Stage
-from wraft.transport.webrtc._mesh.peers import Connect, Peering, WebRTCPeers
+from wraft.transport.webrtc._mesh.peers import Connect, WebRTCPeers, WebRTCSession
 from wraft.transport.webrtc._signalling import frames
 from wraft.transport.webrtc._signalling.client import IntroducerClient
 from wraft.transport.webrtc._signalling.signals import Authenticator, Wanted, read_body
@@ -237,7 +239,11 @@ class Mesh:
 
     def _request_offers(self, members: Iterable[str]) -> None:
         """Ask the offering peers for an offer: they may be connected to an older incarnation."""
-        offerers = [member for member in members if member < self.member and self._negotiator.accepts(member)]
+        offerers = [
+            member
+            for member in members
+            if member < self.member and self._negotiator.accepts(member)
+        ]
         idle = [peer for peer in offerers if self._negotiator.stage(peer) is Stage.IDLE]
         self._execute(negotiation.SendBody(peer, Wanted()) for peer in idle)
 
@@ -263,11 +269,11 @@ class Mesh:
                 return
             match action:
                 case negotiation.MakeOffer(peer, offer):
-                    if peering := self._connect(peer, offer):
-                        peering.connection.make_offer()
+                    if session := self._connect(peer, offer):
+                        session.connection.make_offer()
                 case negotiation.MakeAnswer(peer, offer, sdp):
-                    if peering := self._connect(peer, offer):
-                        peering.connection.make_answer(sdp)
+                    if session := self._connect(peer, offer):
+                        session.connection.make_answer(sdp)
                 case negotiation.SendBody(peer, body):
                     if introducer := self._room.route(peer):
                         introducer.signal(peer, self._authenticator.sign(peer, body))
@@ -276,16 +282,16 @@ class Mesh:
                 case _:
                     self._execute_on_connection(action)
 
-    def _connect(self, peer: str, offer: str) -> Peering | None:
+    def _connect(self, peer: str, offer: str) -> WebRTCSession | None:
         negotiator = self._negotiator
         execute = self._execute
-        peering = Peering(
+        session = WebRTCSession(
             peer,
             offer,
             send_description=lambda sdp: execute(negotiator.on_local_description(peer, offer, sdp)),
             send_candidate=lambda found: execute(negotiator.on_local_candidate(peer, found)),
         )
-        return peering if self._table.connect(peering, self._ice_servers()) else None
+        return session if self._table.connect(session, self._ice_servers()) else None
 
     def _ice_servers(self) -> Sequence[IceServer]:
         servers = list(self._own_ice_servers)
@@ -297,16 +303,16 @@ class Mesh:
         self,
         action: negotiation.TakeAnswer | negotiation.TakeCandidate | negotiation.Drop,
     ) -> None:
-        peering = self._table.find(action.peer, action.offer)
-        if peering is None:
+        session = self._table.find(action.peer, action.offer)
+        if session is None:
             return  # it failed after the negotiation decided this
         match action:
             case negotiation.TakeAnswer(_, _, sdp):
-                peering.connection.take_answer(sdp)
+                session.connection.take_answer(sdp)
             case negotiation.TakeCandidate(_, _, candidate):
-                peering.connection.take_candidate(candidate)
+                session.connection.take_candidate(candidate)
             case negotiation.Drop(_, _, reason, detail):
-                self._table.drop(peering, reason, detail)
+                self._table.drop(session, reason, detail)
 
 
 class Roster:

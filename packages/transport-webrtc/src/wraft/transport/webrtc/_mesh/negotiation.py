@@ -28,7 +28,7 @@ from random import Random
 import msgspec
 
 from wraft.transport.common import LossReason
-from wraft.transport.common.unstable.dialing import retry_delay
+from wraft.transport.common.dialing import retry_delay
 from wraft.transport.webrtc._events import SignalIgnored
 from wraft.transport.webrtc._signalling.signals import (
     Answer,

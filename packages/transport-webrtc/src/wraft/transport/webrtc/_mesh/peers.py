@@ -16,10 +16,10 @@ from wraft.transport.common import (
     PeerState,
     PeerStats,
 )
-from wraft.transport.common.unstable import IceServer
-from wraft.transport.common.unstable.fencing import Comparison
-from wraft.transport.common.unstable.peer_protocol import LEAVING, Channel, PeerProtocol
-from wraft.transport.common.unstable.peer_table import PeerTable
+from wraft.transport.common.fencing import Comparison
+from wraft.transport.common.peer_protocol import LEAVING, Channel, PeerProtocol
+from wraft.transport.common.peer_table import PeerTable
+from wraft.transport.common.settings import IceServer
 from wraft.transport.webrtc._mesh.negotiation import Negotiator
 from wraft.transport.webrtc._signalling.signals import Candidate
 
@@ -36,14 +36,14 @@ class WebRTCConnection(Channel, Protocol):
     """A WebRTC connection with one data channel.
 
     It executes requests in order, after the call has returned. It reports failures to
-    `Peering.on_ended` and never raises.
+    `WebRTCSession.on_ended` and never raises.
     """
 
     def make_offer(self) -> None:
-        """Make an offer and report it to `Peering.on_local_description`."""
+        """Make an offer and report it to `WebRTCSession.on_local_description`."""
 
     def make_answer(self, sdp: str) -> None:
-        """Take the peer's offer, make an answer and report it to `Peering.on_local_description`."""
+        """Answer the offer, and report the answer to `WebRTCSession.on_local_description`."""
 
     def take_answer(self, sdp: str) -> None:
         """Take the peer's answer."""
@@ -55,7 +55,7 @@ class WebRTCConnection(Channel, Protocol):
         """Close the connection and stop reporting events. Idempotent."""
 
 
-class Peering:
+class WebRTCSession:
     """A connection to a peer, and the protocol that runs over it. The connection reports here."""
 
     __slots__ = (
@@ -109,13 +109,13 @@ class Peering:
         self.protocol.end(LossReason.CLOSED, detail)
 
 
-Connect = Callable[[Peering, Sequence[IceServer]], WebRTCConnection]
-"""Makes a connection, which reports to the peering only after this has returned. Raises `OSError`
+Connect = Callable[[WebRTCSession, Sequence[IceServer]], WebRTCConnection]
+"""Makes a connection, which reports to the session only after this has returned. Raises `OSError`
 with the reason if none can be made."""
 
 
 @dataclass(eq=False, repr=False, kw_only=True)
-class WebRTCPeers(PeerTable[Peering]):
+class WebRTCPeers(PeerTable[WebRTCSession]):
     """Opens the WebRTC connections, and keeps the negotiator informed about them."""
 
     make_connection: Connect
@@ -123,29 +123,31 @@ class WebRTCPeers(PeerTable[Peering]):
     schedule: Callable[[], None]
     """Called when a connection ends unexpectedly, which may change a deadline."""
     deadline: float | None = None
-    _attempts: dict[str, Peering] = field(default_factory=dict)
+    _attempts: dict[str, WebRTCSession] = field(default_factory=dict)
     """Connections that are not established yet. Once they are, they move to `current`."""
 
-    def connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> bool:
+    def connect(self, session: WebRTCSession, ice_servers: Sequence[IceServer]) -> bool:
         """Open a connection. If the platform cannot, report the failure and return False."""
-        peer = peering.peer
+        peer = session.peer
         if not any(server.is_relay() for server in ice_servers):
-            peering.hint = _NO_TURN_SERVER
+            session.hint = _NO_TURN_SERVER
         try:
-            connection = self.make_connection(peering, ice_servers)
+            connection = self.make_connection(session, ice_servers)
         except OSError as error:
-            self.negotiator.on_lost(self.clock(), peer, peering.offer)
+            self.negotiator.on_lost(self.clock(), peer, session.offer)
             self.callbacks.emit(ConnectionFailed(peer, LossReason.CLOSED, str(error)))
             return False
-        peering.attach(connection, self._make_protocol(peer, connection))
-        self._attempts[peer] = peering
+        session.attach(connection, self._make_protocol(peer, connection))
+        self._attempts[peer] = session
         if self.deadline is None:
             self.deadline = self.clock() + self.settings.ping_interval
         return True
 
-    def find(self, peer: str, offer: str) -> Peering | None:
+    def find(self, peer: str, offer: str) -> WebRTCSession | None:
         """Return the connection of this offer, unless it has ended."""
-        return next((peering for peering in self._peerings_of(peer) if peering.offer == offer), None)
+        return next(
+            (session for session in self._sessions_of(peer) if session.offer == offer), None
+        )
 
     def stats(self) -> dict[str, PeerStats]:
         """Return statistics about everyone in the room and everyone connected."""
@@ -158,19 +160,19 @@ class WebRTCPeers(PeerTable[Peering]):
         if self.deadline is None or now < self.deadline:
             return
         self.deadline = now + self.settings.ping_interval
-        for peering in [*self.current.values(), *self._attempts.values()]:
-            peering.protocol.tick(now)
+        for session in [*self.current.values(), *self._attempts.values()]:
+            session.protocol.tick(now)
         if not self.current and not self._attempts:
             self.deadline = None
 
     def close(self) -> None:
-        for peering in self._attempts.values():
-            peering.protocol.close(LEAVING)
-            peering.connection.close()
+        for session in self._attempts.values():
+            session.protocol.close(LEAVING)
+            session.connection.close()
         self._attempts.clear()
         super().close()
 
-    def _peerings_of(self, peer: str) -> list[Peering]:
+    def _sessions_of(self, peer: str) -> list[WebRTCSession]:
         return [table[peer] for table in (self._attempts, self.current) if peer in table]
 
     def _on_connected(self, protocol: PeerProtocol) -> None:
@@ -193,17 +195,19 @@ class WebRTCPeers(PeerTable[Peering]):
             super()._on_connected(protocol)
 
     def _on_ended(self, protocol: PeerProtocol, reason: LossReason, detail: str) -> None:
-        peering = next(peering for peering in self._peerings_of(protocol.peer) if peering.protocol is protocol)
-        self.negotiator.on_lost(self.clock(), protocol.peer, peering.offer)
-        self.drop(peering, reason, detail)
+        session = next(
+            session for session in self._sessions_of(protocol.peer) if session.protocol is protocol
+        )
+        self.negotiator.on_lost(self.clock(), protocol.peer, session.offer)
+        self.drop(session, reason, detail)
         self.schedule()
 
-    def _remove(self, peering: Peering, reason: LossReason, detail: str) -> None:
-        if self._attempts.get(peering.peer) is not peering:
-            super()._remove(peering, reason, detail)
+    def _remove(self, session: WebRTCSession, reason: LossReason, detail: str) -> None:
+        if self._attempts.get(session.peer) is not session:
+            super()._remove(session, reason, detail)
             return
-        del self._attempts[peering.peer]
-        if (standing := self.current.get(peering.peer)) is not None:
-            self.negotiator.go_back(self.clock(), peering.peer, standing.offer)
-        hint = peering.hint if reason in _NETWORK_FAILURES else None
-        self.callbacks.emit(ConnectionFailed(peering.peer, reason, detail, hint))
+        del self._attempts[session.peer]
+        if (standing := self.current.get(session.peer)) is not None:
+            self.negotiator.go_back(self.clock(), session.peer, standing.offer)
+        hint = session.hint if reason in _NETWORK_FAILURES else None
+        self.callbacks.emit(ConnectionFailed(session.peer, reason, detail, hint))

@@ -12,10 +12,10 @@ from typing import Protocol
 
 import msgspec
 
-from wraft.transport.common.unstable.cipher import Cipher, seal, unseal
-from wraft.transport.common.unstable.signalling import Rejection
+from wraft.transport.common.cipher import Cipher, seal, unseal
+from wraft.transport.common.introducer_addresses import BrokerAddress, parse_broker_address
+from wraft.transport.common.signalling import Rejection
 from wraft.transport.webrtc._mqtt.room import Action, BrokerRoom, Publish, RoomKeys
-from wraft.transport.webrtc._signalling.addresses import BrokerAddress, parse_broker_address
 from wraft.transport.webrtc._signalling.frames import SocketOwner
 
 _CLOSE_TIMEOUT = 1.0

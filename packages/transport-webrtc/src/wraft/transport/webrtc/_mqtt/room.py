@@ -24,8 +24,10 @@ from typing import Annotated, Any
 import msgspec
 
 from wraft.transport.common import JsonDecoder
-from wraft.transport.common.unstable import IceServer, MemberId, key_bytes
-from wraft.transport.common.unstable.signalling import (
+from wraft.transport.common.cluster_key import key_bytes
+from wraft.transport.common.node_id import CheckedNodeId
+from wraft.transport.common.settings import IceServer
+from wraft.transport.common.signalling import (
     Joined,
     Left,
     Pong,
@@ -268,7 +270,7 @@ _SMALLEST = 1024
 class Message(msgspec.Struct, frozen=True, omit_defaults=True):
     """Says that `member` is there. With a `body`, it is also a signal to the receiver."""
 
-    member: MemberId
+    member: CheckedNodeId
     connection: Annotated[str, msgspec.Meta(max_length=64)]
     """A random name of the sender's connection to the broker."""
     asks: bool = False

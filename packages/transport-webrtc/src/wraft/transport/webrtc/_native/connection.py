@@ -11,9 +11,9 @@ from aiortc import RTCConfiguration, RTCIceServer, RTCPeerConnection, RTCSession
 from aiortc.rtcicetransport import RTCIceCandidate, parse_stun_turn_uri
 from aiortc.sdp import candidate_from_sdp
 
-from wraft.transport.common.unstable import IceServer
-from wraft.transport.common.unstable.peer_protocol import LOW_THRESHOLD
-from wraft.transport.webrtc._mesh.peers import Peering
+from wraft.transport.common.peer_protocol import LOW_THRESHOLD
+from wraft.transport.common.settings import IceServer
+from wraft.transport.webrtc._mesh.peers import WebRTCSession
 from wraft.transport.webrtc._native.corrections import (
     CorrectedAssociation,
     DatagramFilter,
@@ -39,12 +39,12 @@ class NativeConnection:
 
     def __init__(
         self,
-        peering: Peering,
+        session: WebRTCSession,
         ice_servers: Sequence[IceServer],
         *,
         on_closing: Callable[["asyncio.Task[None]"], None],
     ) -> None:
-        self._peering = peering
+        self._session = session
         self._steps: deque[Callable[[], Awaitable[None]]] = deque()
         self._task: asyncio.Task[None] | None = None
         self._on_closing = on_closing
@@ -84,15 +84,15 @@ class NativeConnection:
 
     def _on_message(self, message: bytes | str) -> None:
         if not self._closed:
-            self._peering.receive(message if isinstance(message, bytes) else _INVALID_FRAME)
+            self._session.receive(message if isinstance(message, bytes) else _INVALID_FRAME)
 
     def _on_open(self) -> None:
         if not self._closed:
-            self._peering.on_opened()
+            self._session.on_opened()
 
     def _on_drained(self) -> None:
         if not self._closed:
-            self._peering.on_drained()
+            self._session.on_drained()
 
     # ------------------------------------------------------------------------------- the connection
 
@@ -163,11 +163,11 @@ class NativeConnection:
             raise OSError("cannot open a UDP socket on any address of this machine")
         if self._relay is not None and " typ relay" not in sdp:
             # aiortc does not report which of the two it was.
-            self._peering.hint = (
+            self._session.hint = (
                 f"The TURN server {self._relay} provided no relay: it does not answer, or it"
                 " rejects the credentials."
             )
-        self._peering.on_local_description(sdp)
+        self._session.on_local_description(sdp)
 
     async def _take_description(self, kind: str, sdp: str) -> None:
         description = RTCSessionDescription(clean_description(sdp), kind)
@@ -183,7 +183,7 @@ class NativeConnection:
 
     def _end(self, detail: str) -> None:
         if not self._closed:
-            self._peering.on_ended(detail)
+            self._session.on_ended(detail)
 
 
 # ---------------------------------------------------------------------------- STUN and TURN servers

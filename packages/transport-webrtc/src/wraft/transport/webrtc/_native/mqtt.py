@@ -17,16 +17,16 @@ from paho.mqtt.packettypes import PacketTypes
 from paho.mqtt.properties import Properties, VariableByteIntegers
 from paho.mqtt.subscribeoptions import SubscribeOptions
 
-from wraft.transport.common.unstable.dialing import loopback_address
-from wraft.transport.common.unstable.native import NativeCipher
-from wraft.transport.common.unstable.time_share import LeakyBucket
+from wraft.transport.common.dialing import loopback_address
+from wraft.transport.common.introducer_addresses import BrokerAddress
+from wraft.transport.common.native import NativeCipher
+from wraft.transport.common.time_share import LeakyBucket
 from wraft.transport.webrtc._mqtt.broker_socket import (
     MAX_PACKET_BYTES,
     BrokerRejected,
     connection_refused,
 )
 from wraft.transport.webrtc._mqtt.room import Publish
-from wraft.transport.webrtc._signalling.addresses import BrokerAddress
 
 _KEEP_ALIVE = 20
 """Seconds between two pings. After one and a half of them the broker publishes the last will."""

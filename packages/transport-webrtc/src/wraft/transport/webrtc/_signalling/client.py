@@ -9,16 +9,19 @@ from typing import Any
 
 import msgspec
 
-from wraft.transport.common.unstable.dialing import retry_delay
-from wraft.transport.common.unstable.peer_protocol import Liveness, Verdict
-from wraft.transport.common.unstable.signalling import (
+from wraft.transport.common.dialing import retry_delay
+from wraft.transport.common.introducer_addresses import address_for_room, public_address
+from wraft.transport.common.peer_protocol import Liveness, Verdict
+from wraft.transport.common.signalling import (
     PROTOCOL,
+    RETRY_SOON,
     Joined,
     Rejection,
     ServerFrame,
     Welcome,
+    decode,
 )
-from wraft.transport.common.unstable.time_share import LeakyBucket
+from wraft.transport.common.time_share import LeakyBucket
 from wraft.transport.webrtc._events import (
     IntroducerChanged,
     IntroducerRejected,
@@ -27,14 +30,7 @@ from wraft.transport.webrtc._events import (
     SignalIgnored,
     TransportEvent,
 )
-from wraft.transport.webrtc._signalling.addresses import address_for_room, public_address
-from wraft.transport.webrtc._signalling.frames import (
-    MAX_FRAME_LENGTH,
-    RETRY_SOON,
-    OpenSocket,
-    Socket,
-    decode,
-)
+from wraft.transport.webrtc._signalling.frames import MAX_FRAME_LENGTH, OpenSocket, Socket
 
 JOIN_TIMEOUT = 10.0
 """Seconds from opening the socket to the welcome."""

@@ -1,24 +1,11 @@
-"""How a member reads the frames of an introducer, and the socket that carries them."""
+"""The socket that carries the frames of an introducer."""
 
 from collections.abc import Callable
 from typing import Protocol
 
-from wraft.transport.common import JsonDecoder
-from wraft.transport.common.unstable.signalling import ServerFrame
-
 MAX_FRAME_LENGTH = 2**20 + 1024
 """Characters of a frame: the largest signal that an introducer can allow, with its sender. A
 browser accepts frames of any size, and a member does nothing else while it reads one."""
-
-decode = JsonDecoder(ServerFrame).decode
-"""Decode a text frame. Unknown fields are ignored: a newer introducer may send more."""
-
-
-RETRY_SOON = frozenset(
-    {"already_joined", "not_joined", "replaced", "slow_reader", "too_fast", "too_large"}
-)
-"""Rejections that concern only one connection. Anyone who knows the room can cause `replaced`."""
-
 
 # --------------------------------------------------------------------------------------- the socket
 

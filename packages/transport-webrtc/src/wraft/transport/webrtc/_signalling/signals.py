@@ -9,7 +9,7 @@ from typing import Annotated
 
 import msgspec
 
-from wraft.transport.common.unstable import key_bytes
+from wraft.transport.common.cluster_key import key_bytes
 
 OfferId = Annotated[str, msgspec.Meta(min_length=1, max_length=64)]
 Sdp = Annotated[str, msgspec.Meta(min_length=1, max_length=32_768)]

@@ -1,1 +1,0 @@
-"""Unstable: what WRaft's other packages need from this one. It may change in any release."""
