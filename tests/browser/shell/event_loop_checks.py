@@ -12,7 +12,8 @@ from js import Promise, setTimeout
 from pyodide.code import run_js
 from pyodide.ffi import JsException, create_proxy, to_js
 
-from wraft.transport.webrtc._browser.event_handlers import frames, make_caller
+from wraft.transport.common.browser import make_caller
+from wraft.transport.webrtc._browser.event_handlers import frames
 
 
 def loop() -> Any:
