@@ -124,6 +124,7 @@ def test_another_state_or_an_interrupted_restore_does_not_start(
     old.run("backup", file)
     old.kill()
     new = new_cluster.member("new", state="todo")
+    assert 'belongs to the app "TodoState"' in new.call("restore", file, *STATE).error
     new.run("restore", file, "--state", "todo")
     error = error_of_run(new.directory, "coordination")
     assert 'the app "TodoState", but this program is "Coordination"' in error

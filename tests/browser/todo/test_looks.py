@@ -237,7 +237,9 @@ def test_a_printed_list_has_its_tick_boxes_and_no_controls(window: TodoWindow) -
     expect(label).to_have_css("background-image", re.compile("svg"))
     expect(label).to_have_css("print-color-adjust", "exact")  # Otherwise browsers leave it out.
     expect(label).to_have_css("color", "rgb(58, 58, 58)")
-    expect(window.page.locator(".todoapp :is(.new-todo, .filters, .destroy):visible")).to_have_count(0)
+    expect(
+        window.page.locator(".todoapp :is(.new-todo, .filters, .destroy):visible")
+    ).to_have_count(0)
 
 
 def test_the_style_is_attributed(window: TodoWindow) -> None:

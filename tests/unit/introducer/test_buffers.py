@@ -36,6 +36,14 @@ def test_a_full_server_evicts_from_the_address_that_holds_the_most() -> None:
     assert server.evicted == ["eve"] * 14
 
 
+def test_many_small_stalled_transfers_yield_to_a_large_one_that_moves() -> None:
+    server = Server()
+    for number in range(200):
+        server.hold("eve", f"attacker {number}", MB // 10)
+    server.hold("ann", "home", 4 * MB, now=3.0)
+    assert server.evicted == ["eve"] * 40
+
+
 def test_clients_without_an_address_have_only_the_total_limit() -> None:
     server = Server()
     for _ in range(6):

@@ -40,7 +40,7 @@ def test_a_wrong_field_has_its_problem(name: str, text: str, error: str) -> None
 def test_a_preset_is_shown_as_selected_and_starts_a_run(preset: str) -> None:
     plans: list[Plan] = []
     form = RunForm(plans.append, plans.clear)
-    page = show(lambda: form.view(running=False, complete=True))
+    page = show(lambda: form.view(running=False, can_start=True))
     page.click(preset)
     page.click("Start with these settings")
     assert [one for one in PRESETS if page.find(one).attributes["aria-pressed"]] == [preset]

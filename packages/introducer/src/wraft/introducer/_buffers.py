@@ -32,7 +32,8 @@ class Buffer:
         """When the client last sent or accepted data."""
 
     def cost(self, now: float) -> float:
-        return (self.size + len(self.frame)) * (1 + now - self.moved_at)
+        """After a few seconds, a small stalled buffer outweighs the largest one that moves."""
+        return (self.size + len(self.frame)) * (1 + now - self.moved_at) ** 3
 
 
 class _Group:

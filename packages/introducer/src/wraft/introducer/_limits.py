@@ -47,10 +47,10 @@ class Limits(Struct, frozen=True, kw_only=True):
     """Frames that may be queued for one connection before it is closed."""
     queue_bytes: Annotated[int, Meta(ge=32_768)] = 1 << 20
     """Bytes that may be queued for one connection before it is closed."""
-    buffer_bytes: Annotated[int, Meta(ge=8_000_000)] = 64_000_000
+    buffer_bytes: Annotated[int, Meta(ge=8_000_000)] = 48_000_000
     """Memory for the messages and downloads of all clients that are partly received or not yet
     sent. Above it, the address that holds the most loses its largest or most stalled connection."""
-    address_buffer_bytes: Annotated[int, Meta(ge=8_000_000)] = 32_000_000
+    address_buffer_bytes: Annotated[int, Meta(ge=8_000_000)] = 24_000_000
     """The same for one address. A message of the keeper can have 4 MiB."""
     join_seconds: Seconds = 10.0
     """The timeout for the WebSocket handshake, and again for the `join` frame."""

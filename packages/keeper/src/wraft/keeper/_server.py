@@ -44,7 +44,7 @@ _PENDING_BYTES: Final = 256 * 1024
 """Reading from a member pauses while its pending requests exceed this size."""
 _REQUEST_BYTES: Final = 16 * 1024
 """The overhead that each request adds towards `_PENDING_BYTES`."""
-_TOTAL_PENDING_BYTES: Final = 32_000_000
+_TOTAL_PENDING_BYTES: Final = 16_000_000
 """The memory for all pending requests. An address may use only as much as remains free, which
 leaves space for the others. A request beyond that ends its connection."""
 _JOB_BYTES: Final = 2048

@@ -15,9 +15,10 @@ from typing import Final
 from msgspec import DecodeError, Struct
 from msgspec.structs import replace
 
-from wraft.core._checks import requester
+from wraft.core._checks import printable, requester
 from wraft.core._consensus.configuration import Configuration, encode_configuration
 from wraft.core._consensus.log import Restored
+from wraft.core._consensus.membership.other_clusters import are_other_apps
 from wraft.core._driver.state_transfer import Backup
 from wraft.core._journal.drafts import promote_snapshot
 from wraft.core._journal.records import restore
@@ -43,7 +44,7 @@ from wraft.core._types import (
 )
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core._wire.records import Incarnation, Step, encode_record
-from wraft.core.errors import OperationRefused, UnsupportedVersion
+from wraft.core.errors import OperationRefused, UnsupportedVersion, WrongApp
 from wraft.core.interfaces import State, Storage
 
 _log = logging.getLogger("wraft.core")
@@ -362,6 +363,7 @@ async def restore_backup(
     open_storage: Callable[[], Storage],
     node_id: NodeId,
     *,
+    app: str = "",
     promote: State | None = None,
     await_voters: bool = False,
     by: str = "",
@@ -375,11 +377,13 @@ async def restore_backup(
     :param backup: the result of ``Admin.backup``
     :param open_storage: returns the member's empty storage, not yet loaded, and is called several
         times. After an error or a crash, discard the storage
+    :param app: the ``app_name`` or class name of the State that will run, to check it in advance
     :param promote: a new State. The backup must be a draft's, and the new cluster is real, with
         this State's code as its release. It keeps the data and the timers, but not the tokens
     :raises OperationRefused: the storage is not empty, or there is no draft to promote; nothing was
         changed
-    :raises InvalidState, WrongApp: ``promote`` cannot take over the data; nothing was changed
+    :raises WrongApp: the backup belongs to another app; nothing was changed
+    :raises InvalidState: ``promote`` cannot take over the data; nothing was changed
     :raises UnsupportedVersion: this version cannot read the backup; nothing was changed
     :raises StorageError: the journal cannot be written
     """
@@ -387,11 +391,17 @@ async def restore_backup(
         saved = MsgpackDecoder(Backup).decode(backup)
     except DecodeError as error:
         raise UnsupportedVersion(f"this version cannot read the backup: {error}") from error
-    if (await _read(open_storage(), node_id)).sequence:
-        raise OperationRefused("the storage is not empty: restore into an empty one")
     old, data = saved.configuration, saved.data
+    if are_other_apps(old.app, app):
+        raise WrongApp(
+            f'the backup belongs to the app "{printable(old.app)}", not to "{app}", so nothing '
+            "was changed. Restore it with the State that its cluster ran"
+        )
     if promote is not None:
         old, data = promote_snapshot(old, data, promote)
+    # Only now, because opening a storage may bind it to this id.
+    if (await _read(open_storage(), node_id)).sequence:
+        raise OperationRefused("the storage is not empty: restore into an empty one")
     first = Configuration(
         (node_id,),
         # Clients compare only the first part, so they keep working with the restored cluster.

@@ -9,7 +9,6 @@ from pathlib import Path
 import click
 
 from wraft.cli.unstable.options import option
-from wraft.core import State
 from wraft.core.recovery import restore_backup
 from wraft.core.unstable import printable, releases_of
 from wraft.node._cli.force_new_cluster import (
@@ -86,7 +85,12 @@ def restore(
     saved = BackupFile.read(file)
     node_id = new_member_id(name or default_name(path))
     reference, _ = locate_state(state_name)
-    state = _load_released(state_name) if promote else None
+    state = load_state(state_name)
+    releases = releases_of(type(state))
+    if promote and not releases.is_released:
+        raise NodeError(
+            f"{state_name} has unreleased changes: run `wraft release {state_name}` first"
+        )
     identity = Identity(node_id=node_id, cluster_name="restored", state=reference)
     logging.getLogger("wraft.core").addHandler(logging.NullHandler())  # It warns of a recovery.
     with closing(DataDirectory.open(path, create=True)) as directory:
@@ -101,7 +105,8 @@ def restore(
                 saved.data,
                 storage,
                 node_id,
-                promote=state,
+                app=releases.app,
+                promote=state if promote else None,
                 await_voters=not alone,
                 by=f"{by} with restore",
             )
@@ -117,10 +122,3 @@ def restore(
         text += "\nIt is still a draft, so its members need --draft. For real data, use --promote."
     text += f"\n{AWAITS_VOTERS}" if new.awaits_voters else ""
     write_result(options, text, member=node_id, state=reference, created=saved.created)
-
-
-def _load_released(name: str) -> State:
-    state = load_state(name)
-    if not releases_of(type(state)).is_released:
-        raise NodeError(f"{name} has unreleased changes: run `wraft release {name}` first")
-    return state
