@@ -132,7 +132,7 @@ def test_another_state_or_an_interrupted_restore_does_not_start(
     assert "Buy milk" in new.run("state")
 
     monkeypatch.setattr("wraft.core.recovery.force_new_cluster", interrupt)
-    assert wraft("restore", file, *STATE, "--data", tmp_path / "half").code == 130
+    assert wraft("restore", file, "--state", "todo", "--data", tmp_path / "half").code == 130
     assert "the data directory is incomplete" in error_of_run(tmp_path / "half", "todo")
 
 

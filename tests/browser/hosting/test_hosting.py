@@ -7,6 +7,7 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from typing import Any
+from urllib.parse import urlsplit
 
 import pytest
 from playwright.sync_api import BrowserContext, expect
@@ -16,7 +17,8 @@ from tests.browser.cluster.window import Window
 from tests.browser.hosting.proxy import PASSWORD, USER, Proxy, basic_auth, login, proxy_to, response
 from tests.browser.page_scripts import from_snapshot
 from tests.browser.shell.conftest import until
-from tests.browser.site import Site, serve
+from tests.browser.site import Site, build_demo, serve
+from tools.harness import demo
 from tools.harness.repository import ROOT
 
 CACHED = """async () => {
@@ -105,6 +107,22 @@ def test_an_invite_link_that_is_opened_after_the_session_has_expired_survives_th
     ann.page.get_by_role("button", name="Enter").click()
     ann.expect_titles("tea")
     assert ann.fragment == fragment
+
+
+def test_the_demos_front_page_leads_through_an_expired_login(
+    browser_with_workers: BrowserContext,
+) -> None:
+    with demo.serve(build_demo()) as server, proxy_to(urlsplit(server.url).port or 0) as proxy:
+        page = browser_with_workers.new_page()
+        page.goto(f"{proxy.origin()}/todo/")
+        page.wait_for_function("navigator.serviceWorker.controller")
+        proxy.gate = login("other origin", proxy)
+        page.goto(proxy.origin())
+        page.get_by_role("button", name="Log in").click()
+        page.get_by_role("button", name="Enter").click()
+        expect(page.locator("#summary")).not_to_be_empty()
+        expect(page).to_have_url(f"{proxy.origin()}/")
+        expect(page.get_by_role("button", name="Log in")).to_be_hidden()
 
 
 @pytest.mark.both

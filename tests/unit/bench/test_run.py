@@ -108,9 +108,13 @@ def test_stopping_the_standard_benchmark_skips_the_rest(window: Window) -> None:
     assert published == []
 
 
-def test_a_run_without_any_answer_leaves_the_scores_alone(window: Window) -> None:
+@pytest.mark.parametrize("seconds", [0, 3])
+def test_a_run_that_loses_its_majority_leaves_the_scores_alone(
+    window: Window, seconds: int
+) -> None:
     published: list[dict[int, Score]] = []
-    window.subject.delay = 3600
     run_standard(window.runner, published.append)
+    window.loop.run(seconds)
+    window.subject.delay = 3600
     window.finish()
     assert published == []

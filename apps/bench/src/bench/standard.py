@@ -15,7 +15,7 @@ PLANS: Final = {
 
 
 def run_standard(runner: Runner, publish: Callable[[dict[int, Score]], object]) -> None:
-    """Run the plans in turn, until one ends early or has no acknowledged write.
+    """Run the plans in turn, until one ends early or leaves a write unanswered.
 
     :param publish: called with the scores so far, after each run that has a score
     :raises AlreadyRunning: the previous run has not ended
@@ -29,7 +29,8 @@ def run_standard(runner: Runner, publish: Callable[[dict[int, Score]], object]) 
 
     def on_result(result: Result) -> None:
         writes = result.writes
-        if result.ended == "time" and writes.per_second:
+        is_complete = not (result.unknown or result.errors or result.outside_errors)
+        if result.ended == "time" and is_complete:
             scores[result.plan.outstanding] = Score(writes.per_second, writes.latency.p50)
             publish(dict(scores))
             start_next()

@@ -1,6 +1,7 @@
 // The demo's front page: says what the three windows are doing, and ticks off each suggestion once
 // their reports confirm it.
 import { hasThreeHosts, offerThreeWindows, siteOrigins } from "./hosts.mjs";
+import { checkLogin, fetchSettings } from "./login.mjs";
 import { answers, setText, Windows } from "./windows.mjs";
 
 const byId = (id) => document.getElementById(id);
@@ -194,6 +195,7 @@ function run(origins) {
     if (byId("windows").hidden) return;
     const cluster = survey(windows.all);
     watchRelay(cluster);
+    if (cluster.isServerDown) checkLogin();
     setText(byId("summary"), summarize(cluster, windows.all, isBlocked));
     if (isBench) return;
     if (cluster.lastCommand) showCommand(cluster.lastCommand);
@@ -255,6 +257,7 @@ async function cacheLinkedPages(hasVisualization) {
   await (await caches.open(name)).addAll(urls);
 }
 
+await fetchSettings().catch(() => {}); // It offers the login, which a frame could not show.
 const origins = await siteOrigins().catch(() => undefined);
 const canRun = hasThreeHosts(origins);
 const conditions = { local: isLocal, bench: isBench, todo: !isBench, windows: canRun };
@@ -299,6 +302,10 @@ if (!canRun) byId("run-bench")?.remove();
 const exists = async (path) => Boolean((await fetch(path).catch(() => undefined))?.ok);
 const hasVisualization = await exists("visualization/");
 byId("visualization").hidden = byId("watch").hidden = !hasVisualization;
-if (await exists("docs/searchindex.js")) byId("documentation").setAttribute("href", "docs/");
-else byId("documentation").hidden = !isLocal;
+if (await exists("docs/searchindex.js")) {
+  Object.assign(byId("documentation"), { href: "docs/", target: "_blank" });
+  byId("no-documentation").remove();
+} else {
+  byId("documentation").hidden = !isLocal;
+}
 if (canRun && isLocal) await cacheLinkedPages(hasVisualization).catch(console.warn);

@@ -2,6 +2,7 @@
 // proxy cannot show it. Only a click or a reload leaves the page, because the data must stay
 // accessible even if the host never admits the user again.
 const RETRY = 15_000; // milliseconds between two checks while a server cannot be reached
+const SETTINGS = new URL("../../site.json", import.meta.url);
 const RETURN_ADDRESS = `raft-web-login${new URL(".", location.href).pathname}`; // see guard.js
 
 const banner = /** @type {HTMLElement} */ (document.querySelector('[data-part="login"]'));
@@ -22,7 +23,7 @@ function logIn() {
 
 // Fetches site.json, whose response also shows whether the user must log in.
 export async function fetchSettings() {
-  const response = await fetch(new URL("../site.json", location.href), { cache: "no-cache" });
+  const response = await fetch(SETTINGS, { cache: "no-cache" });
   if (banner) banner.hidden = !needsLogin(response);
   if (!needsLogin(response)) {
     sessionStorage.removeItem(RETURN_ADDRESS);
