@@ -29,8 +29,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a new state version may drop stored fields",
         "test_a_renamed_field_is_an_error_at_any_depth",
         "core/_values/schema.py",
-        "in found if one.is_unknown or one.is_required]",
-        "in found if one.is_required]",
+        "if difference.is_unknown or difference.is_required",
+        "if difference.is_required",
     ),
     Mutant(
         "a stored field of the client sessions is renamed",
@@ -164,8 +164,8 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "two leaders of a kept cluster can have the same term",
         "test_a_keeper_cannot_join_two_histories",
-        "core/_consensus/state.py",
-        " | self.keepers.random_part",
+        "core/_consensus/extension_state.py",
+        " | self.random_part",
         "",
     ),
     Mutant(

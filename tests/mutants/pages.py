@@ -85,7 +85,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a page replaces another copy on the server without asking",
         "test_another_copy_on_the_server_is_replaced_only_after_a_yes",
-        "web/_shell/model/keeping.py",
+        "web/_shell/model/handover.py",
         "self.keep(replace=replace)",
         "self.keep(replace=True)",
     ),
@@ -144,7 +144,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a damaged write-ahead log counts as a torn one",
         "test_a_changed_byte_in_the_log_costs_at_most_the_last_commit",
-        "storage/sqlite/_database.py",
+        "storage/sqlite/integrity.py",
         "elif commit and is_current:",
         "elif commit and not is_current:",
     ),

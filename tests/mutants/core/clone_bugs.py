@@ -154,7 +154,7 @@ CLONE_BUGS = (
     Bug(
         "a member does not name its memory epoch in reply to a snapshot",
         "_reply",
-        ", *amnesia.reply_fields(raft)",
+        "memory_epoch=raft.amnesia.memory_epoch,",
         "",
         (),
         shown_by="test_a_reply_says_how_many_bytes_have_arrived",

@@ -35,8 +35,8 @@ ELECTION_BUGS = (
     Bug(
         "a voter sends its vote before it is durable",
         "on_request_vote",
-        "VoteReply(term, granted, message.pre), durable=not raft.replies_early()",
-        "VoteReply(term, granted, message.pre)",
+        "durable=not raft.replies_early()",
+        "durable=False",
         ("durable before send",),
     ),
     Bug(

@@ -25,9 +25,9 @@ RECOVERY_BUGS = (
     Bug(
         "a recovery truncates uncommitted entries",
         "_record",
-        "restored.node_id, truncate_from, entries, commit_index",
-        "restored.node_id, restored.commit_index + 1, "
-        "(replace(entries[-1], index=restored.commit_index + 1),), commit_index",
+        "truncate_from=truncate_from,\n            entries=entries,",
+        "truncate_from=restored.commit_index + 1, "
+        "entries=(replace(entries[-1], index=restored.commit_index + 1),),",
         KEPT,
         "recovery",
     ),

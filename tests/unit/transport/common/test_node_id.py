@@ -3,7 +3,7 @@
 import pytest
 
 from wraft.core import name_of
-from wraft.transport.common import new_node_id
+from wraft.transport.common import new_node_id, node_id
 from wraft.transport.common.node_id import is_member_name, is_node_id
 
 
@@ -22,3 +22,8 @@ def test_invalid_names_are_refused(name: str) -> None:
     if name:
         with pytest.raises(ValueError, match="but must be 1 to 32 of a-z"):
             new_node_id(name)
+
+
+@pytest.mark.parametrize("text", ["db1-9c81d2e0", "a-b-12345678", "db-1", "0123456789abcdef", ""])
+def test_the_transports_and_the_core_agree_on_the_name_in_an_id(text: str) -> None:
+    assert node_id.name_of(text) == name_of(text)

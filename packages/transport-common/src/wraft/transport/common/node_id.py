@@ -18,6 +18,7 @@ NODE_ID: Final = f"(?:[0-9a-f]{{16}}|{NAME}-[0-9a-f]{{8}})"
 CheckedNodeId = Annotated[str, msgspec.Meta(pattern=f"^{NODE_ID}$")]
 """A `NodeId` in a frame, which must have the form that `new_node_id` generates."""
 
+_NAMED: Final = re.compile(r"(.+)-[0-9a-f]{8}")
 _NAME: Final = re.compile(NAME)
 _NODE_ID: Final = re.compile(NODE_ID)
 
@@ -30,6 +31,12 @@ def is_member_name(name: object) -> bool:
 def is_node_id(member: object) -> bool:
     """Whether `member` is a valid member id."""
     return isinstance(member, str) and _NODE_ID.fullmatch(member) is not None
+
+
+def name_of(node_id: str) -> str:
+    """The same as `wraft.core.name_of`, which this package cannot import."""
+    match = _NAMED.fullmatch(node_id)
+    return "" if match is None else match[1]
 
 
 def new_node_id(name: str = "") -> str:

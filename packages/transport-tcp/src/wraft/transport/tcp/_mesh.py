@@ -10,11 +10,11 @@ from typing import Final
 
 import msgspec
 
-from wraft.core import name_of
 from wraft.transport.common import AddressFailed, ConnectionSettings, LossReason
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence, IncarnationHistory
 from wraft.transport.common.framing import FrameError, Incarnation, Yielded, encode
+from wraft.transport.common.node_id import name_of
 from wraft.transport.common.time_share import TimeShare
 from wraft.transport.tcp._addresses import Address, AddressBook, Addresses, OwnAddresses
 from wraft.transport.tcp._certificates import Keyring
