@@ -74,7 +74,7 @@ WITH_IMPORTS = (
 """Pure modules that may find and import code, which is the same in every run."""
 
 WITH_INTROSPECTION = (
-    "_pace",
+    "_progress_meter",
     "_values.copying",
     "_values.cycles",
     "_values.equality",
