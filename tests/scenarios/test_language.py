@@ -42,7 +42,7 @@ def test_check_shows_the_difference_and_writes_it_only_on_request(tmp_path: Path
     [
         ("dance a", "there is no command 'dance', but members"),
         ("campaign x", "x"),
-        ("campaign", "``campaign a``: expire this member"),
+        ("campaign", "`campaign a`: expire this member"),
         ("deliver a b", "'a' is not a link such as a->b"),
         ("duplicate a->b VoteReply", "no VoteReply was delivered there"),
         ("wait soon", "'soon' is not a time such as 100ms or 2s"),

@@ -109,7 +109,8 @@ def test_short_of_space_the_next_snapshot_waits_for_a_quarter_of_the_last() -> N
     state = compaction(checkpoint_bytes=90_000, storage=LimitedStorage(0))
     state.on_record(40_000)
     assert state.is_due(1)
-    state.take_snapshot(StateMachine(KeyValue()))
+    with pytest.raises(SnapshotFailed):
+        state.take_snapshot(StateMachine(KeyValue()))
     assert not state.is_due(2)
     state.on_checkpoint(200_000, 2)
     state.on_record(49_000)
