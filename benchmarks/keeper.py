@@ -300,7 +300,7 @@ async def measure_viewers(process: Process, count: int, seconds: float) -> None:
                     await asyncio.sleep(pause)
                 cores[which] += (process.processor_time() - used) / seconds
                 await asyncio.sleep(seconds / 10)  # The viewers catch up.
-            without, with_viewers = (1000 * statistics.mean(each) for each in times)
+            without, with_viewers = (1000 * statistics.mean(samples) for samples in times)
             print(
                 f"{name}: a write takes {without:.2f} ms, and {with_viewers:.2f} ms with {count}"
                 f" viewers ({with_viewers / without - 1:+.0%}); the keeper uses {cores[0]:.0%} and"

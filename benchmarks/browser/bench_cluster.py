@@ -233,7 +233,7 @@ class BenchCluster:
         if run.operations < 20 * load.outstanding and seconds < 4:
             return await self.message_sizes(load, 2 * seconds)
         after = await self._sent()
-        sent = [_difference(*each) for each in zip(before, after, strict=True)]
+        sent = [_difference(*pair) for pair in zip(before, after, strict=True)]
         return sizes_of(sent.pop(self._leader), sent, run.operations)
 
     async def _sent(self) -> list[list[list[int]]]:
@@ -247,7 +247,7 @@ Traffic = list[tuple[int, int]]
 def sizes_of(leader: Traffic, followers: list[Traffic], writes: int) -> MessageSizes:
     """Use the busiest connections, as a slower follower may get its messages in batches."""
     _, size = max(leader)
-    answers, answered = max(max(each) for each in followers)
+    answers, answered = max(max(follower) for follower in followers)
     return MessageSizes(size / writes, answered / max(answers, 1))
 
 

@@ -56,7 +56,7 @@ class Run(Struct, frozen=True):
         """Processor time per operation."""
         if self.processor is None:
             return None
-        return ProcessorTime(*(each / self.operations for each in astuple(self.processor)))
+        return ProcessorTime(*(seconds / self.operations for seconds in astuple(self.processor)))
 
 
 class Figure(Struct, frozen=True):

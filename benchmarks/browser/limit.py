@@ -80,7 +80,7 @@ class Limit:
         end = time.monotonic() + CATCH_UP_SECONDS
         while True:
             leader, *others = [await page.evaluate("limit.written()") for page in self._pages]
-            complete = [each["records"] >= messages and each["last"] == size for each in others]
+            complete = [other["records"] >= messages and other["last"] == size for other in others]
             if any(complete) or time.monotonic() > end:
                 break
             await asyncio.sleep(0.1)

@@ -76,10 +76,10 @@ class Measurement:
             clusters = {}
             for setup in SETUPS:
                 say(f"{browser}: starting three windows ({setup.kind}, {setup.durability})")
-                pages = [await each.new_page() for each in windows]
+                pages = [await window.new_page() for window in windows]
                 clusters[setup] = await BenchCluster.form(pages, self._served, setup)
             limit = await Limit.open(
-                [await each.new_page() for each in windows], self._served.limit
+                [await window.new_page() for window in windows], self._served.limit
             )
             meter = await ProcessorMeter.connect(windows)
             comparison = Comparison(plan, limit, meter)
@@ -93,7 +93,7 @@ class Measurement:
                 plan.rounds,
                 plan.seconds,
                 options.separate,
-                sum(each.elections for each in clusters.values()),
+                sum(cluster.elections for cluster in clusters.values()),
                 comparison.sizes,
                 comparison.figures(),
                 sustained=sustained,

@@ -38,16 +38,18 @@ def svg(report: Report) -> str:
     parts = [_text(MARGIN, 24, "Replicated writes per second in three windows", size=16, bold=True)]
     parts += _legend(MARGIN, 42)
     for number, outstanding in enumerate(("one", "256")):
-        figures = [each for each in report.figures if each.load.startswith(f"{outstanding},")]
+        figures = [figure for figure in report.figures if figure.load.startswith(f"{outstanding},")]
         if figures:
             left = MARGIN + number * (width + GAP)
-            panel = Panel(left, width, TOP + 24, _round_up(max(each.highest for each in figures)))
+            panel = Panel(
+                left, width, TOP + 24, _round_up(max(figure.highest for figure in figures))
+            )
             parts += [_text(left, TOP + 12, f"{outstanding} outstanding"), *_grid(panel)]
             parts += _bars(panel, figures)
     height = TOP + HEIGHT + 48
     if report.sustained is not None:
         stretches = report.sustained.stretches
-        most = _round_up(max(each.rate for each in stretches))
+        most = _round_up(max(stretch.rate for stretch in stretches))
         panel = Panel(MARGIN, WIDTH - 2 * MARGIN, height + 24, most)
         parts += [_text(MARGIN, height + 8, "256 outstanding, sustained")]
         parts += [*_grid(panel), *_curve(panel, stretches)]
@@ -65,7 +67,7 @@ def _round_up(value: float) -> float:
     """Return the next number that the grid can divide into round steps."""
     unit = 10.0 ** (len(str(int(value))) - 1)
     return next(
-        unit * each for each in (1, 1.2, 1.6, 2, 3, 4, 6, 8, 10, 12) if unit * each >= value
+        unit * factor for factor in (1, 1.2, 1.6, 2, 3, 4, 6, 8, 10, 12) if unit * factor >= value
     )
 
 
@@ -79,10 +81,10 @@ def _grid(panel: Panel) -> Iterable[str]:
 
 
 def _bars(panel: Panel, figures: Sequence[Figure]) -> Iterable[str]:
-    loads = list(dict.fromkeys(each.load for each in figures))
+    loads = list(dict.fromkeys(figure.load for figure in figures))
     slot = panel.width / len(loads)
     for number, load in enumerate(loads):
-        group = [each for each in figures if each.load == load]
+        group = [figure for figure in figures if figure.load == load]
         bar = min(slot / (len(group) + 0.6), 40)
         left = panel.left + slot * number + (slot - bar * len(group)) / 2
         for place, figure in enumerate(group):
@@ -106,8 +108,8 @@ def _bar(panel: Panel, figure: Figure, left: float, width: float) -> Iterable[st
 def _curve(panel: Panel, stretches: Sequence[Stretch]) -> Iterable[str]:
     end = stretches[-1].seconds
     points = " ".join(
-        f"{panel.left + panel.width * each.seconds / end:.1f},{panel.y(each.rate):.1f}"
-        for each in stretches
+        f"{panel.left + panel.width * stretch.seconds / end:.1f},{panel.y(stretch.rate):.1f}"
+        for stretch in stretches
     )
     yield f'<polyline points="{points}" fill="none" stroke="{COLOURS[OURS]}" stroke-width="2"/>'
     right = panel.left + panel.width

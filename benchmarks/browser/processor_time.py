@@ -18,7 +18,11 @@ class ProcessorMeter:
     @classmethod
     async def connect(cls, contexts: Iterable[BrowserContext]) -> "ProcessorMeter":
         """Connect to the browsers of these contexts."""
-        browsers = {id(each.browser): each.browser for each in contexts if each.browser is not None}
+        browsers = {
+            id(context.browser): context.browser
+            for context in contexts
+            if context.browser is not None
+        }
         return cls(
             [
                 await browser.new_browser_cdp_session()
@@ -35,7 +39,7 @@ class ProcessorMeter:
         return replace(run, processor=after - before) if self._sessions else run
 
     async def _total(self) -> ProcessorTime:
-        replies = [await each.send("SystemInfo.getProcessInfo") for each in self._sessions]
+        replies = [await session.send("SystemInfo.getProcessInfo") for session in self._sessions]
         return sum_processes(process for reply in replies for process in reply["processInfo"])
 
 

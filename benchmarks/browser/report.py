@@ -201,7 +201,7 @@ def _markdown(report: Report) -> str:
     lines = [
         f"### {report.browser.capitalize()}",
         "",
-        *(f"{each}  " for each in _conditions(report)),
+        *(f"{condition}  " for condition in _conditions(report)),
     ]
     lines += [
         "",

@@ -103,10 +103,10 @@ def stretches(points: Sequence[Point]) -> list[Stretch]:
     taken: list[Point] = []
     for point in points:
         taken.append(point)
-        seconds = sum(each.seconds for each in taken)
+        seconds = sum(point.seconds for point in taken)
         if seconds >= STRETCH_SECONDS or (point is points[-1] and not found):
-            writes = sum(each.writes for each in taken)
-            longest = max(each.max for each in taken) / 1000
+            writes = sum(point.writes for point in taken)
+            longest = max(point.max for point in taken) / 1000
             found.append(Stretch(point.at, writes / seconds, longest))
             taken = []
     return found

@@ -159,18 +159,18 @@ def measure(sites: Sequence[Path], rounds: int) -> None:
                 pages[f"{os.path.relpath(folder)}, {kind}"] = site, "/todo/"
         lists = {name: stack.enter_context(share(context, *page)) for name, page in pages.items()}
         for number in range(WARM_UP_ROUNDS + rounds):
-            for each in lists.values():
-                each.to_guest.append(delay(each.creator, each.guest, f"Buy {number} apples"))
-            for each in lists.values():
-                each.to_creator.append(delay(each.guest, each.creator, f"Buy {number} pears"))
+            for shared in lists.values():
+                shared.to_guest.append(delay(shared.creator, shared.guest, f"Buy {number} apples"))
+            for shared in lists.values():
+                shared.to_creator.append(delay(shared.guest, shared.creator, f"Buy {number} pears"))
         print(f"Chromium {browser_of(context).version}, load {os.getloadavg()[0]:.1f}")
         print(f"medians of {rounds} items each way (lowest to highest)\n")
         print("| | to the guest, ms | to the creator, ms | download | memory |")
         print("|---|--:|--:|--:|--:|")
-        for name, each in lists.items():
+        for name, shared in lists.items():
             print(
-                f"| {name} | {_summary(each.to_guest)} | {_summary(each.to_creator)} "
-                f"| {each.download / 1000:,.0f} kB | {memory(each.guest) / 2**20:.0f} MiB |"
+                f"| {name} | {_summary(shared.to_guest)} | {_summary(shared.to_creator)} "
+                f"| {shared.download / 1000:,.0f} kB | {memory(shared.guest) / 2**20:.0f} MiB |"
             )
 
 

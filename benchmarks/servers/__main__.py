@@ -126,7 +126,7 @@ async def run(plan: Plan, disk: Path) -> Report:
 
 async def _compare(plan: Plan, durability: str, data: Path, rounds: Rounds) -> None:
     async with AsyncExitStack() as stack:
-        started = [await stack.enter_async_context(each) for each in systems(durability, data)]
+        started = [await stack.enter_async_context(system) for system in systems(durability, data)]
         for round_ in range(plan.rounds + 1):
             for load in plan.loads:
                 for system in started:

@@ -61,7 +61,7 @@ class Etcd:
 
         :raises MemberFailed: a process has ended
         """
-        return all([(await self._status(each))["leader"] for each in self._processes])
+        return all([(await self._status(process))["leader"] for process in self._processes])
 
     async def _status(self, member: int) -> Any:
         if self._processes[member].returncode is not None:
@@ -74,10 +74,10 @@ class Etcd:
 
     async def leader(self) -> int | None:
         """Return the member that leads."""
-        for each in self._processes:
-            status = await self._status(each)
+        for process in self._processes:
+            status = await self._status(process)
             if status["leader"] == status["header"]["member_id"]:
-                return each
+                return process
         return None
 
     async def processor_time(self) -> float:

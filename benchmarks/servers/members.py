@@ -44,8 +44,12 @@ class Members:
         return reply
 
     async def _statuses(self) -> dict[int, wire.Status]:
-        replies = {each: await self._request(each, wire.GetStatus()) for each in self._processes}
-        return {each: reply for each, reply in replies.items() if isinstance(reply, wire.Status)}
+        replies = {
+            process: await self._request(process, wire.GetStatus()) for process in self._processes
+        }
+        return {
+            member: reply for member, reply in replies.items() if isinstance(reply, wire.Status)
+        }
 
     async def is_ready(self) -> bool:
         """Whether the cluster is complete and has a leader."""
@@ -54,7 +58,7 @@ class Members:
     async def leader(self) -> int | None:
         """Return the member that leads."""
         statuses = await self._statuses()
-        return next((each for each, status in statuses.items() if status.leads), None)
+        return next((member for member, status in statuses.items() if status.leads), None)
 
     async def processor_time(self) -> float:
         """Return the seconds of processor time that all members have used."""

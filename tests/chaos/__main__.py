@@ -88,8 +88,8 @@ async def chaos(given: argparse.Namespace) -> int:
     for occurrence in outcome.occurrences:
         if occurrence.note:
             log(f"step {occurrence.step}, {occurrence.fault.kind}: {occurrence.note}")
-    for each in outcome.results.checks:
-        print(f"{'ok    ' if each.passed else 'FAILED'} {each.name}. {each.message}")
+    for check in outcome.results.checks:
+        print(f"{'ok    ' if check.passed else 'FAILED'} {check.name}. {check.message}")
     print(f"report: {report}")
     return 0 if outcome.results.passed else 1
 

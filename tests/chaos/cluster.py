@@ -81,8 +81,8 @@ class Cluster:
     @property
     def leader(self) -> Status | None:
         """The leader with the latest term."""
-        leaders = [each for each in self.statuses.values() if each.role is Role.LEADER]
-        return max(leaders, key=lambda each: each.term, default=None)
+        leaders = [status for status in self.statuses.values() if status.role is Role.LEADER]
+        return max(leaders, key=lambda status: status.term, default=None)
 
     def error(self, number: int) -> str:
         """Return why the member was not healthy at the last update; "" if it was."""
@@ -109,7 +109,7 @@ class Cluster:
 
     def is_equal(self) -> bool:
         """Return whether all members were healthy and had applied the same entries."""
-        indices = {each.applied_index for each in self.statuses.values()}
+        indices = {status.applied_index for status in self.statuses.values()}
         return self.is_healthy() and len(indices) == 1
 
     async def wait_until(self, condition: Callable[[], bool], seconds: float, what: str) -> None:

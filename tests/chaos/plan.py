@@ -161,7 +161,7 @@ class Setting(msgspec.Struct, frozen=True):
         """Return the members in which this fault can be caused."""
         if kind is FaultKind.HIDE and not self.display:
             return []
-        return [number for number, each in enumerate(self.members) if each in SUPPORTED[kind]]
+        return [number for number, member in enumerate(self.members) if member in SUPPORTED[kind]]
 
     @property
     def survives_kill_of_all(self) -> bool:

@@ -196,12 +196,12 @@ def expected_stops(occurrences: Iterable[Occurrence]) -> list[ExpectedStop]:
     """Return the times in which members may stop, as their storage was full or deleted."""
     return [
         ExpectedStop(
-            each.fault.member,
-            each.started,
-            inf if each.recovered is None else each.recovered + SAMPLE_DELAY,
+            occurrence.fault.member,
+            occurrence.started,
+            inf if occurrence.recovered is None else occurrence.recovered + SAMPLE_DELAY,
         )
-        for each in occurrences
-        if each.fault.kind in {FaultKind.QUOTA, FaultKind.CLEAR} and not each.skipped
+        for occurrence in occurrences
+        if occurrence.fault.kind in {FaultKind.QUOTA, FaultKind.CLEAR} and not occurrence.skipped
     ]
 
 
@@ -213,12 +213,12 @@ def queue_losses(occurrences: Iterable[Occurrence], names: Sequence[str]) -> lis
     reach = {FaultKind.KILL: UNSAVED_SECONDS, FaultKind.CLEAR: inf, FaultKind.QUOTA: 0.0}
     return [
         QueueLoss(
-            names[each.fault.member],
-            each.started - reach[each.fault.kind],
-            each.started if each.ended is None else each.ended,
+            names[occurrence.fault.member],
+            occurrence.started - reach[occurrence.fault.kind],
+            occurrence.started if occurrence.ended is None else occurrence.ended,
         )
-        for each in occurrences
-        if each.fault.kind in reach and not each.skipped
+        for occurrence in occurrences
+        if occurrence.fault.kind in reach and not occurrence.skipped
     ]
 
 

@@ -39,9 +39,9 @@ def test_all_processes_show_the_number(tmp_path: Path) -> None:
             assert process.stdin is not None
             process.stdin.write("\n")
             process.stdin.flush()
-            for each in processes:
-                assert each.stdout is not None
-                assert each.stdout.readline() == f"{expected}\n"
+            for other in processes:
+                assert other.stdout is not None
+                assert other.stdout.readline() == f"{expected}\n"
     finally:
         for process in processes:
             process.kill()

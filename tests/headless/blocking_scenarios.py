@@ -78,8 +78,8 @@ def fork_during_proposals() -> None:
                 in_child(lambda: counter.propose(Counter.add()))
         finally:
             is_done = True
-        for each in proposing:
-            each.result()
+        for future in proposing:
+            future.result()
     assert counter.read(Counter.value) == first + len(set(results)) + 5
 
 

@@ -270,7 +270,7 @@ def inject(script: ScriptContext, arguments: Arguments) -> Lines:
         raise ValueError(f"there is no message {arguments[1]!r}, but {', '.join(_MESSAGES)}")
     given: dict[str, Any] = dict(pair.split("=", 1) for pair in arguments[2:])
     if "entries" in given:
-        given["entries"] = [_parse_entry(each) for each in given["entries"].split(",") if each]
+        given["entries"] = [_parse_entry(text) for text in given["entries"].split(",") if text]
     fields = {field.name: field for field in msgspec.structs.fields(kind)}
     required = {name for name, field in fields.items() if field.required}
     if not required <= given.keys() <= fields.keys():
@@ -298,7 +298,7 @@ def deliver(script: ScriptContext, arguments: Arguments) -> Lines:
     link = _parse_link(arguments[0])
     before = len(cluster.delivered)
     cluster.deliver(*link, int(arguments[1]) if len(arguments) > 1 else None)
-    return [_describe_message(*each) for each in cluster.delivered[before:]] or ("nothing",)
+    return [_describe_message(*delivery) for delivery in cluster.delivered[before:]] or ("nothing",)
 
 
 def duplicate(script: ScriptContext, arguments: Arguments) -> Lines:
@@ -323,7 +323,7 @@ def drop(script: ScriptContext, arguments: Arguments) -> Lines:
     link = _parse_link(arguments[0])
     lost = script.cluster.undelivered(*link)
     script.cluster.drop(*link)
-    return [f"lost {_describe_message(*link, each)}" for each in lost] or ("nothing",)
+    return [f"lost {_describe_message(*link, message)}" for message in lost] or ("nothing",)
 
 
 def cut(script: ScriptContext, arguments: Arguments) -> Lines:
@@ -450,7 +450,7 @@ def entries(script: ScriptContext, arguments: Arguments) -> Lines:
     """`entries a`: the entries in its log."""
     (member,) = arguments
     log = script.cluster.raft(member).log
-    return [wire.entry(each) for each in log.slice(log.first_index, log.last_index + 1)]
+    return [wire.entry(entry) for entry in log.slice(log.first_index, log.last_index + 1)]
 
 
 def links(script: ScriptContext, arguments: Arguments) -> Lines:
@@ -563,7 +563,7 @@ def run(text: str) -> str:
         if not line.strip() or line.startswith("#"):
             continue
         try:
-            lines += [INDENT + each for each in _run_command(context, line)]
+            lines += [INDENT + output for output in _run_command(context, line)]
         except (ValueError, LookupError) as error:
             usage = getdoc(COMMANDS.get(line.split()[0])) or ""
             raise ScriptFailed(f"line {number}, {line!r}: {error}. {usage}".rstrip()) from error

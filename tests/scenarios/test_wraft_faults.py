@@ -104,7 +104,7 @@ def test_a_term_and_its_vote_are_one_record(member: str) -> None:
     records = elected().journal(member).records
     journals = [Journal(tuple(records[:length])) for length in range(2, len(records) + 1)]
     restored = [restore(journal, member) for journal in journals]
-    assert {(each.term, each.voted_for) for each in restored} == {(1, None), (2, "a")}
+    assert {(state.term, state.voted_for) for state in restored} == {(1, None), (2, "a")}
 
 
 def test_messages_of_older_terms_change_nothing() -> None:

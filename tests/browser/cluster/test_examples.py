@@ -29,8 +29,8 @@ def test_a_chat_has_one_order_for_all(context: BrowserContext, introduced: Site)
             entry.fill(f"{number} from {window.origin}")
             entry.press("Enter")
     lists = [window.page.locator("ol li") for window in windows]
-    for each in lists:
-        expect(each).to_have_count(10)
+    for rows in lists:
+        expect(rows).to_have_count(10)
     assert lists[0].all_text_contents() == lists[1].all_text_contents()
     assert [violations(windows[0].page, *shape) for shape in SHAPES] == [[]] * len(SHAPES)
     assert [window.errors for window in windows] == [[], []]

@@ -41,7 +41,7 @@ def windows(
 ) -> Iterator[list[Window]]:
     """Three windows, not opened yet. The first one is in the browser that can be killed."""
     contexts = [browser.context, context, context]
-    windows = [Window(*each) for each in zip(contexts, introduced.origins, strict=False)]
+    windows = [Window(*pair) for pair in zip(contexts, introduced.origins, strict=False)]
     yield windows
     assert [error for window in windows for error in window.errors] == []
 

@@ -39,7 +39,7 @@ def windows(
 ) -> Iterator[list[Window]]:
     """Three windows. The first one is in the other browser."""
     contexts = [other_browser, context, context]
-    windows = [Window(*each) for each in zip(contexts, introduced.origins, strict=False)]
+    windows = [Window(*pair) for pair in zip(contexts, introduced.origins, strict=False)]
     yield windows
     assert [error for window in windows for error in window.errors] == []
 

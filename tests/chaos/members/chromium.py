@@ -130,7 +130,7 @@ class Chromium(Window):
         devtools = await self._browser.new_browser_cdp_session()
         found = await devtools.send("SystemInfo.getProcessInfo")
         await devtools.detach()
-        return [each["id"] for each in found["processInfo"] if each["type"] == "renderer"]
+        return [process["id"] for process in found["processInfo"] if process["type"] == "renderer"]
 
     async def slow_down(self, factor: float) -> None:
         if self._devtools is not None:

@@ -52,8 +52,8 @@ def functions() -> dict[str, list[Place]]:
         if info.name.startswith("wraft.testing"):
             continue
         module = import_module(info.name)
-        classes = [each for each in vars(module).values() if inspect.isclass(each)]
-        for owner in (module, *(each for each in classes if each.__module__ == info.name)):
+        classes = [value for value in vars(module).values() if inspect.isclass(value)]
+        for owner in (module, *(kind for kind in classes if kind.__module__ == info.name)):
             for name, value in vars(owner).items():
                 function = getattr(value, "fget", None) or getattr(value, "__func__", value)
                 if inspect.isfunction(function) and function.__module__ == info.name:
@@ -70,7 +70,7 @@ def place_of(bug: Bug) -> Place:
 
     :raises LookupError: `right` occurs nowhere, or more than once
     """
-    places = [each for each in functions().get(bug.function, ()) if bug.right in each.source]
+    places = [place for place in functions().get(bug.function, ()) if bug.right in place.source]
     if len(places) != 1 or places[0].source.count(bug.right) != 1:
         raise LookupError(f"{bug.right!r} must occur exactly once in a function {bug.function}()")
     return places[0]

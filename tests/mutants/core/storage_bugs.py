@@ -30,8 +30,8 @@ STORAGE_BUGS = (
     Bug(
         "a truncated entry still counts as durable",
         "truncate",
-        "self._in_flight = deque((w, min(last, index - 1), at) for w, last, at in self._in_flight)",
-        "pass",
+        "min(last, index - 1)",
+        "last",
         ("monotonic term and commit", "state machine safety", *COMMITTED),
         "slow-storage",
     ),

@@ -85,5 +85,5 @@ def undefined_names(code: CodeType, known: Mapping[str, Any]) -> set[str]:
             owner, name = known[instruction.argval], following.argval
             if isinstance(owner, ModuleType) and not hasattr(owner, name):
                 found.add(f"{instruction.argval}.{name}")
-    inner = [each for each in code.co_consts if isinstance(each, CodeType)]
-    return found.union(*(undefined_names(each, known) for each in inner))
+    inner = [constant for constant in code.co_consts if isinstance(constant, CodeType)]
+    return found.union(*(undefined_names(nested, known) for nested in inner))

@@ -57,7 +57,7 @@ VERSION_BUGS = (
     Bug(
         "a member skips an entry that it cannot apply",
         "_take_applicable",
-        "if not raft.code.can_apply:",
+        "if not raft.releases.can_apply:",
         "if False:",
         _SAFETY,
         _UPDATES,

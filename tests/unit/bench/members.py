@@ -69,11 +69,11 @@ async def members(network: MemoryNetwork, *ids: str) -> AsyncIterator[list[Membe
     """Run a cluster; all members are voters and know the leader."""
     async with AsyncExitStack() as stack:
         made = [Member(node_id, network, bootstrap=node_id == ids[0]) for node_id in ids]
-        for each in made:
-            await stack.enter_async_context(each.node)
-            each.runner = Runner(each.window)
-        for each in made:
-            await eventually(partial(_is_settled, each.node, len(ids)))
+        for window in made:
+            await stack.enter_async_context(window.node)
+            window.runner = Runner(window.window)
+        for window in made:
+            await eventually(partial(_is_settled, window.node, len(ids)))
         yield made
 
 
@@ -81,8 +81,8 @@ async def members(network: MemoryNetwork, *ids: str) -> AsyncIterator[list[Membe
 async def three(network: MemoryNetwork | None = None) -> AsyncIterator[tuple[Member, Member]]:
     """Run a cluster of three; yield the leader and a follower."""
     async with members(network or MemoryNetwork(), A, B, C) as made:
-        leader = next(each for each in made if each.leads)
-        yield leader, next(each for each in made if each is not leader)
+        leader = next(window for window in made if window.leads)
+        yield leader, next(window for window in made if window is not leader)
 
 
 @asynccontextmanager

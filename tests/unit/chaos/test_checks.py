@@ -32,7 +32,7 @@ def history(*operations: tuple[Operation, object]) -> list[Entry]:
 
 
 def finals(*items: dict[str, str] | None) -> list[FinalState]:
-    return [FinalState(f"m{number}", each, True) for number, each in enumerate(items)]
+    return [FinalState(f"m{number}", value, True) for number, value in enumerate(items)]
 
 
 def failed(

@@ -52,7 +52,7 @@ def whole_state(raft: Raft) -> dict[str, Any]:
     if raft.leadership is not None:
         leadership = state["leadership"] = asdict(raft.leadership)
         progress = raft.leadership.progress
-        leadership["progress"] = {peer: _attributes(each) for peer, each in progress.items()}
+        leadership["progress"] = {peer: _attributes(entry) for peer, entry in progress.items()}
     return deepcopy(state)
 
 

@@ -113,6 +113,34 @@ def test_a_member_stays_in_touch_during_a_backlog_of_ten_seconds(
     assert (rig.raft.role, rig.raft.leader) == (role, leader)
 
 
+class Uneven(Struct):
+    @command
+    def work(self, seconds: float, is_refused: bool) -> None:
+        time.sleep(seconds)
+        if is_refused:
+            raise Refused("No.")
+
+
+@pytest.mark.parametrize("is_refused", [False, True])
+@pytest.mark.parametrize("slow", [0.02, 0.05, 0.6])
+def test_a_slow_command_among_fast_ones_delays_a_heartbeat_by_only_one_of_its_runs(
+    slow: float, is_refused: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    state: Any = Uneven()
+    rig = Rig("abc", state=state).lead()
+    sent_at = [rig.now]
+    rig.on_send = lambda: sent_at.append(rig.now)
+    monkeypatch.setattr(time, "sleep", lambda seconds: setattr(rig, "now", rig.now + seconds))
+    durations = ([1e-5] * 50 + [slow] * 10) * 4
+    commands = tuple(encode(Uneven.work(seconds, is_refused)) for seconds in durations)
+    batch = encode_session_commands(SessionCommands("client", 1, 0, commands))
+    rig.deliver("c", Forward((ForwardedProposal(1, batch),)))
+    rig.accept()
+    assert rig.now >= sent_at[0] + sum(durations)
+    longest = max(later - earlier for earlier, later in pairwise([*sent_at, rig.now]))
+    assert longest <= rig.config.heartbeat_interval + slow + 0.001
+
+
 @pytest.mark.parametrize("part", ["snapshot", "checkpoint"])
 def test_a_leader_does_not_blame_its_followers_for_its_own_slow_snapshot(
     part: str, monkeypatch: pytest.MonkeyPatch

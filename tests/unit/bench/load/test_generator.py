@@ -104,7 +104,7 @@ def test_failures_are_counted_by_their_error_and_recorded_by_what_they_mean() ->
     assert load.recorder.measured.errors == {"NoLeader": 1, "OutcomeUnknown": 2}
     marks = [mark.text for mark in load.recorder.timeline.marks if mark.kind == ERROR]
     assert marks == ["1 NoLeader", "2 OutcomeUnknown"]
-    outcomes = {each.number: each.outcome for each in load.history.operations}
+    outcomes = {operation.number: operation.outcome for operation in load.history.operations}
     unknown = {5, 7, *sorted(outcomes)[-4:]}
     assert outcomes.pop(3) is Outcome.REFUSED
     assert {number for number, outcome in outcomes.items() if outcome is Outcome.UNKNOWN} == unknown

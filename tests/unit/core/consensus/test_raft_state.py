@@ -36,7 +36,12 @@ def test_voters_campaign_until_their_removal_is_committed(
     configurations: list[Configuration], commit: int, expected: bool
 ) -> None:
     raft = Member(configuration=None).raft
-    raft.append([configured(index, 1, each) for index, each in enumerate(configurations, 1)])
+    raft.append(
+        [
+            configured(index, 1, configuration)
+            for index, configuration in enumerate(configurations, 1)
+        ]
+    )
     raft.commit_index = commit
     assert may_start_election(raft) is expected
 
@@ -46,7 +51,7 @@ def test_voters_campaign_until_their_removal_is_committed(
 
 def test_a_member_that_cannot_apply_the_log_campaigns_only_for_one_that_can() -> None:
     raft = Member().raft
-    raft.code.can_apply = False
+    raft.releases.can_apply = False
     raft.connected = frozenset("bx")
     raft.headers = {"b": Header(can_apply=False), "x": Header()}
     assert not may_start_election(raft)
@@ -57,9 +62,9 @@ def test_a_member_that_cannot_apply_the_log_campaigns_only_for_one_that_can() ->
 
 def test_a_leaders_snapshot_can_replace_what_a_member_cannot_apply() -> None:
     raft = Member().raft
-    raft.code.can_apply = False
+    raft.releases.can_apply = False
     raft.install(SNAPSHOT)
-    assert raft.code.can_apply
+    assert raft.releases.can_apply
 
 
 # --- Which configuration in a log is in force, and which members are removed ---------------------
@@ -71,7 +76,9 @@ WITHOUT_A = replace(of("bc"), tombstones=("a",))
 def history(*configurations: Configuration) -> Raft:
     """A log with these configurations from entry 1 on."""
     made = Member(configuration=None).raft
-    entries = [configured(index, 1, each) for index, each in enumerate(configurations, 1)]
+    entries = [
+        configured(index, 1, configuration) for index, configuration in enumerate(configurations, 1)
+    ]
     made.append(entries)
     return made
 

@@ -131,8 +131,8 @@ def test_a_corrupt_member_serves_no_read_until_it_is_repaired(is_leader: bool, k
     assert (cluster.ledger(name).stain, cluster.are_equal(), cluster.read(name)) == (1, True, None)
     (copy,) = copies
     assert bytes([7 * 31 + 1]) in copy.backup
-    for each in cluster.members:
-        comparison = cluster.check(each).comparison()
+    for member in cluster.members:
+        comparison = cluster.check(member).comparison()
         assert (comparison.mismatch, comparison.corrupt_members) == (copy.mismatch, ())
     assert (copy.mismatch.members, copy.mismatch.first_index) == ((name,), agreed + 1)
 

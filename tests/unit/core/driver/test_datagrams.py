@@ -28,7 +28,7 @@ class Member:
 
     def sent(self) -> list[tuple[NodeId, tuple[Datagram, ...]]]:
         """Return what was sent to each peer since the last call."""
-        sent, self._sent = sorted(self._sent, key=lambda each: each[0]), []
+        sent, self._sent = sorted(self._sent, key=lambda item: item[0]), []
         return sent
 
     def take(self, peer: NodeId, *datagrams: Datagram, now: float = 1.0) -> None:

@@ -166,7 +166,7 @@ def test_a_follower_forwards_batches_that_arrive_together_in_one_message() -> No
     first, *others = (client.put().request for client in clients_of(rig, 16))
     rig.wait(0)
     forwards = [message for message in rig.to("b") if isinstance(message, Forward)]
-    assert [[proposal.request for proposal in each.proposals] for each in forwards] == [
+    assert [[proposal.request for proposal in forward.proposals] for forward in forwards] == [
         [first],
         others,
     ]

@@ -206,7 +206,7 @@ async def test_old_members_that_meet_the_new_cluster_are_removed() -> None:
 
 def stuck_journal(*data: bytes) -> MemoryStorage:
     """Return the storage of A, the only voter, with committed commands from entry 2 on."""
-    entries = tuple(entry(index, 1, each) for index, each in enumerate(data, 2))
+    entries = tuple(entry(index, 1, payload) for index, payload in enumerate(data, 2))
     step = Step(3, 1, None, 0, entries, commit_index=entries[-1].index)
     return stored([first_record(A), bootstrap_record(A, "c1"), encode_record(step)])
 

@@ -224,7 +224,7 @@ def in_snapshot(case: Case) -> tuple[Any, Any]:
     cls = shape.define(Union[case.kind.annotation, None], store=command(store))  # noqa: UP007
     replica, restarted = replica_of(cls), replica_of(cls)
     # All copies share the hidden value on purpose, because copying it could alter it.
-    vars(replica.machine.programs.active)["_check_sharing"] = lambda: None
+    vars(replica.machine.programs.active)["_check_aliases"] = lambda: None
     try:
         replica.propose(cls.store())
     except CommandFailed as error:

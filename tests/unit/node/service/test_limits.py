@@ -53,17 +53,17 @@ async def test_the_work_of_a_token_leaves_half_of_the_time_to_the_member(
         owner, name = (Admin, "export_json") if kind == "request" else (Queries, "_run")
         calls = slow_down(monkeypatch, owner, name)
         connections = [Connection(server, "eve") for _ in range(20)]
-        for number, each in enumerate(connections):
+        for number, connection in enumerate(connections):
             if kind == "request":
-                each.served.on_message(m.encode(m.Call(0, m.encode(r.GetState(60)))))
+                connection.served.on_message(m.encode(m.Call(0, m.encode(r.GetState(60)))))
             elif kind == "query":
-                each.ask(Store.entries())
+                connection.ask(Store.entries())
             else:
-                each.ask(Store.get(str(number)), wait=True)
+                connection.ask(Store.get(str(number)), wait=True)
         await asyncio.sleep(0.001)
         await node.propose_many([Store.put(str(number), "") for number in range(20)])
-        await eventually(lambda: all(each.received for each in connections))
-        assert {type(each.received[0]) for each in connections} == {m.Answered}
+        await eventually(lambda: all(connection.received for connection in connections))
+        assert {type(connection.received[0]) for connection in connections} == {m.Answered}
         assert min(later - earlier for earlier, later in pairwise(calls)) > 1.5 * SLOW
 
 
@@ -87,8 +87,8 @@ async def test_the_connections_of_a_token_share_the_memory_for_pending_requests(
     async with member(Store()) as node:
         server = serve(node)
         first, second, other = (Connection(server, token) for token in ("eve", "eve", "ann"))
-        for each in first, second, other:
-            each.ask(Store.get("x" * 30_000), 250, wait=True)
+        for client in first, second, other:
+            client.ask(Store.get("x" * 30_000), 250, wait=True)
         assert not first.received
         assert [refused.error for refused in second.received] == ["Overloaded"] * 230
         assert not other.received
@@ -113,8 +113,8 @@ async def test_no_more_answers_are_computed_while_too_many_are_unread(
             await asyncio.sleep(0.01)  # Reads that arrive together are answered one at a time.
         await asyncio.sleep(60)
         assert len(calls) == 3
-        for each in waiting, other:
-            each.ask(Store.get(""))
+        for client in waiting, other:
+            client.ask(Store.get(""))
         await asyncio.sleep(1)
         assert (len(waiting.received), len(other.received)) == (0, 1)
         stuck.served.on_closed()

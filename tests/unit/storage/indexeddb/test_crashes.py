@@ -49,14 +49,14 @@ async def run_window(
             other.write()
     databases.fail_next = None
     windows = [window] if other is None else [window, other]
-    for each in windows:
-        each.is_closing = True
+    for tab in windows:
+        tab.is_closing = True
     if random.random() < 0.5:
         databases.lose_power()
     else:
         databases.release()
-        for each in windows:
-            await each.storage.close()
+        for tab in windows:
+            await tab.storage.close()
     await settled(databases)
     assert other is None or not other.acknowledged, "both windows have written"
     return window

@@ -9,7 +9,7 @@ import pytest
 
 from tests.unit.storage.sqlite.support import CLUSTER, flip, loaded, size
 from wraft.storage.sqlite._database import Database
-from wraft.storage.sqlite.integrity import DamageFound, check_log
+from wraft.storage.sqlite.integrity import DamageFound, check_wal
 
 HEADER, FRAME = 32, 24
 
@@ -48,22 +48,22 @@ def log(tmp_path: Path, page_size: int) -> Path:
 
 
 def test_a_missing_or_empty_log_is_correct(tmp_path: Path) -> None:
-    check_log(tmp_path / "missing")
+    check_wal(tmp_path / "missing")
     for length in (0, 20, HEADER):
         (tmp_path / "short").write_bytes(bytes(length))
-        check_log(tmp_path / "short")
+        check_wal(tmp_path / "short")
 
 
 def test_a_log_may_end_anywhere(log: Path) -> None:
     length = size(log)
     for cut in (0, 1, 100, FRAME + 5, length - HEADER - 3):
         log.write_bytes(log.read_bytes()[: length - cut])
-        check_log(log)
+        check_wal(log)
 
 
 def test_a_wrong_last_commit_is_taken_for_a_crash(log: Path) -> None:
     flip(log, size(log) - 5)
-    check_log(log)
+    check_wal(log)
 
 
 @pytest.mark.slow
@@ -74,27 +74,27 @@ def test_a_wrong_commit_before_others_is_damage(
 ) -> None:
     flip(log, HEADER + frame * (FRAME + page_size) + offset)
     with pytest.raises(DamageFound, match=f"page {frame + 1} of its write-ahead log"):
-        check_log(log)
+        check_wal(log)
 
 
 @pytest.mark.parametrize("offset", [0, 3, 9, 17, 25, 31])
 def test_a_wrong_header_before_frames_is_damage(log: Path, offset: int) -> None:
     flip(log, offset)
     with pytest.raises(DamageFound, match="header"):
-        check_log(log)
+        check_wal(log)
 
 
 def test_frames_of_an_earlier_use_do_not_count(tmp_path: Path, page_size: int) -> None:
     """After a merge SQLite writes the log from its start, with new salts. Old frames remain."""
     log = tmp_path / "log"
     written(log, page_size, 20, after_a_merge=3)
-    check_log(log)
+    check_wal(log)
     for frame in range(3, 20):
         flip(log, HEADER + frame * (FRAME + page_size) + 100)
-    check_log(log)
+    check_wal(log)
     flip(log, HEADER + FRAME + 100)
     with pytest.raises(DamageFound):
-        check_log(log)
+        check_wal(log)
 
 
 SECTOR = 512
@@ -111,7 +111,7 @@ def test_damage_near_a_split_frame_header_is_found(
     assert (HEADER + SPLIT * (FRAME + 4096) + 8) % SECTOR == 0
     flip(log, HEADER + damaged * (FRAME + 4096) + 700)
     with pytest.raises(DamageFound, match=f"page {damaged + 1} of"):
-        check_log(log)
+        check_wal(log)
 
 
 @pytest.mark.real_clock

@@ -88,7 +88,7 @@ def test_every_invariant_gets_the_events() -> None:
     invariants.stepped(member, NOTHING)
     with pytest.raises(InvariantViolated, match="durable before send"):
         invariants.transmitted(state, "b", AppendEntries(2, 0, 0, 0, ()))
-    assert len({each.name for each in invariants.all}) == len(invariants.all)
+    assert len({invariant.name for invariant in invariants.all}) == len(invariants.all)
 
 
 def test_a_member_starts_with_its_durable_vote() -> None:

@@ -56,11 +56,11 @@ class SilentModel(KeyValueModel):
 
 def has_order(history: list[KeyValueOperation], model: KeyValueModel) -> bool:
     """Try all orders, with every selection of the operations without a return."""
-    known = [each for each in history if each.returned is not None]
+    known = [operation for operation in history if operation.returned is not None]
     selections: list[list[KeyValueOperation]] = [[]]
-    for each in history:
-        if each.returned is None:
-            selections += [[*selection, each] for selection in selections]
+    for operation in history:
+        if operation.returned is None:
+            selections += [[*selection, operation] for selection in selections]
     return any(
         explains(order, model)
         for selection in selections
@@ -70,11 +70,13 @@ def has_order(history: list[KeyValueOperation], model: KeyValueModel) -> bool:
 
 def explains(order: tuple[KeyValueOperation, ...], model: KeyValueModel = MODEL) -> bool:
     state: Value | None = ()
-    for position, each in enumerate(order):
+    for position, operation in enumerate(order):
         later = [other.returned for other in order[position + 1 :] if other.returned is not None]
-        if any(returned < each.called for returned in later) or state is None:
+        if any(returned < operation.called for returned in later) or state is None:
             return False
-        state = model.step(state, each.input, UNKNOWN if each.returned is None else each.output)
+        state = model.step(
+            state, operation.input, UNKNOWN if operation.returned is None else operation.output
+        )
     return state is not None
 
 
@@ -90,7 +92,8 @@ def test_the_search_agrees_with_brute_force(history: list[KeyValueOperation]) ->
 def test_it_agrees_if_writes_return_nothing(history: list[KeyValueOperation]) -> None:
     model = SilentModel()
     history = [
-        each if isinstance(each.input, Get) else replace(each, output=None) for each in history
+        operation if isinstance(operation.input, Get) else replace(operation, output=None)
+        for operation in history
     ]
     verdict = check(model, history)
     assert (verdict.result is Result.LINEARIZABLE) == has_order(history, model), verdict
@@ -112,12 +115,12 @@ def until(
 ) -> list[KeyValueOperation]:
     """Return the history as it was at this time: without later calls and returns."""
     return [
-        each
-        if each.returned is not None
-        and (each.returned < time or (inclusive and each.returned == time))
-        else replace(each, output=None, returned=None)
-        for each in history
-        if each.called <= time
+        operation
+        if operation.returned is not None
+        and (operation.returned < time or (inclusive and operation.returned == time))
+        else replace(operation, output=None, returned=None)
+        for operation in history
+        if operation.called <= time
     ]
 
 

@@ -28,7 +28,12 @@ def test_the_oldest_connection_of_the_busiest_address_is_evicted() -> None:
     pending = PendingConnections(4)
     member, first, second, third = add(pending, "192.0.2.1", *["192.0.2.9"] * 3)
     add(pending, "192.0.2.9", "192.0.2.9")
-    assert [each.is_open for each in (member, first, second, third)] == [True, False, False, True]
+    assert [connection.is_open for connection in (member, first, second, third)] == [
+        True,
+        False,
+        False,
+        True,
+    ]
     assert len(pending) == 4
 
 

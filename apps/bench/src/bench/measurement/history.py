@@ -67,4 +67,6 @@ class History:
         self.operations.append(operation)
         if len(self.operations) > self._limit:
             self.mask = mask = self.mask * 2 + 1
-            self.operations = [each for each in self.operations if not each.number & mask]
+            self.operations = [
+                operation for operation in self.operations if not operation.number & mask
+            ]

@@ -19,6 +19,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Sequence
+from operator import attrgetter
 from typing import Final
 
 from msgspec import Struct
@@ -64,7 +65,7 @@ def check(operations: Sequence[Operation], total: int | None = None) -> Verdict:
     return Verdict(
         result=NOT_LINEARIZABLE if violation else LINEARIZABLE,
         checked=len(operations),
-        keys=len({each.key for each in operations}),
+        keys=len({operation.key for operation in operations}),
         total=total,
         violation=violation,
     )
@@ -76,17 +77,21 @@ class _Writes:
     def __init__(self, operations: Sequence[Operation]) -> None:
         self._by_number: dict[int, tuple[int, str]] = {}
         self._number_of: dict[str, int] = {}
-        refused = {each.value for each in operations if each.outcome is Outcome.REFUSED}
-        for each in operations:
-            if each.outcome is not Outcome.DONE:
+        refused = {
+            operation.value for operation in operations if operation.outcome is Outcome.REFUSED
+        }
+        for operation in operations:
+            if operation.outcome is not Outcome.DONE:
                 continue
-            if each.value is not None:
-                self._add(each.writes, each.key, each.value)
-            elif each.seen is not None:
-                seen = each.seen
+            if operation.value is not None:
+                self._add(operation.writes, operation.key, operation.value)
+            elif operation.seen is not None:
+                seen = operation.seen
                 if seen.value in refused:  # rule 4
-                    raise _Violation(f"a read of key {each.key} returned a write that was refused")
-                self._add(seen.write, each.key, seen.value)
+                    raise _Violation(
+                        f"a read of key {operation.key} returned a write that was refused"
+                    )
+                self._add(seen.write, operation.key, seen.value)
         self._numbers: dict[int, list[int]] = defaultdict(list)
         for number in sorted(self._by_number):
             self._numbers[self._by_number[number][0]].append(number)
@@ -115,40 +120,44 @@ class _Writes:
 def _check_order(operations: Sequence[Operation], writes: _Writes) -> None:
     """Check rule 2: for each call, look at all operations that returned before it."""
     returned = sorted(
-        (each for each in operations if each.outcome is Outcome.DONE),
-        key=lambda each: each.returned,
+        (operation for operation in operations if operation.outcome is Outcome.DONE),
+        key=lambda operation: operation.returned,
     )
     seen = 0
     highest = 0
-    for each in sorted(operations, key=lambda each: each.called):
-        while seen < len(returned) and returned[seen].returned < each.called:
+    for operation in sorted(operations, key=attrgetter("called")):
+        while seen < len(returned) and returned[seen].returned < operation.called:
             highest = max(highest, returned[seen].writes)
             seen += 1
-        if each.value is None:
-            if each.writes < highest:
+        if operation.value is None:
+            if operation.writes < highest:
                 raise _Violation(
-                    f"a read of key {each.key} saw {each.writes} writes after an earlier "
+                    f"a read of key {operation.key} saw {operation.writes} writes after an earlier "
                     f"operation had seen {highest}"
                 )
             continue
-        number = each.writes if each.outcome is Outcome.DONE else writes.number_of(each.value)
+        number = (
+            operation.writes
+            if operation.outcome is Outcome.DONE
+            else writes.number_of(operation.value)
+        )
         if number is not None and number <= highest:
             raise _Violation(
-                f"a write to key {each.key} has number {number}, but was called after an earlier "
-                f"operation had seen {highest} writes"
+                f"a write to key {operation.key} has number {number}, but was called after an "
+                f"earlier operation had seen {highest} writes"
             )
 
 
 def _check_reads(operations: Sequence[Operation], writes: _Writes) -> None:
     """Check rule 3."""
-    for each in operations:
-        if each.value is not None:
+    for operation in operations:
+        if operation.value is not None:
             continue
-        seen = None if each.seen is None else each.seen.write
-        expected = writes.last(each.key, each.writes)
+        seen = None if operation.seen is None else operation.seen.write
+        expected = writes.last(operation.key, operation.writes)
         if seen != expected:
             raise _Violation(
-                f"a read of key {each.key} after {each.writes} writes returned "
+                f"a read of key {operation.key} after {operation.writes} writes returned "
                 f"{_write(seen)} instead of {_write(expected)}"
             )
 

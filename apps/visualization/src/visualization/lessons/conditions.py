@@ -108,7 +108,7 @@ def tie(world: World) -> bool:
     """Wait until two candidates of one term have all their replies, and neither has won."""
     running = world.running().values()
     votes = [raft.candidacy.votes for raft in running if raft.candidacy is not None]
-    all_answered = [len(each) == len(running) for each in votes if each]
+    all_answered = [len(vote) == len(running) for vote in votes if vote]
     return candidates(2)(world) and all_answered == [True, True]
 
 

@@ -68,7 +68,7 @@ def message(one: Message) -> str:
     name = type(one).__name__
     if isinstance(one, AppendEntries):
         heartbeat = "" if one.entries else ", no entries"
-        entries = "".join(f"; {entry(each)}" for each in one.entries)
+        entries = "".join(f"; {entry(item)}" for item in one.entries)
         return (
             f"{name} of term {one.term} after {one.prev_log_index}/{one.prev_log_term}, "
             f"commit {one.commit_index}{heartbeat}{entries}"

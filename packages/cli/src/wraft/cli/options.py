@@ -12,7 +12,7 @@ Decorator: TypeAlias = Callable[[Callable[..., Any]], Callable[..., Any]]
 PORT: Final = click.IntRange(0, 65535)
 CLIENT_TOKEN: Final = re.compile(r"wraft_[0-9a-f_]{20,}")
 """Also matches a truncated token. wraft-core and wraft-transport-common repeat the pattern in their
-`_redaction` modules, because none of the three packages depends on another."""
+redaction modules, because none of the three packages depends on another."""
 
 _SEVERAL: Final = " ..."
 _NEGATIVE_NUMBER: Final = re.compile(r"-[\d.]+")

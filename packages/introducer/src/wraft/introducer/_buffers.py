@@ -88,7 +88,7 @@ class Buffers:
         while buffer.address is not None and group.size > self._limits.address_buffer_bytes:
             self._evict_from(group, now)
         while self._all.size > self._limits.buffer_bytes:
-            self._evict_from(max(self._by_address.values(), key=lambda each: each.cost(now)), now)
+            self._evict_from(max(self._by_address.values(), key=lambda held: held.cost(now)), now)
 
     def release(self, buffer: Buffer) -> None:
         """Stop counting a buffer until its next `update`. Idempotent."""

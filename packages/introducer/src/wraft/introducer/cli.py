@@ -180,12 +180,12 @@ def read_options(given: Mapping[str, Any]) -> Options:
         token_secret=token_secret,
         metrics_address=given["metrics_address"],
         log_clients=given["log_clients"],
-        keeper=_keeping(given),
+        keeper=_keeper_settings(given),
     )
     return Options(given["host"], given["port"], given["log_level"], settings)
 
 
-def _keeping(given: Mapping[str, Any]) -> KeeperSettings | None:
+def _keeper_settings(given: Mapping[str, Any]) -> KeeperSettings | None:
     values = {name: given[f"keep_{name}"] for name in _KEEPER_LIMITS}
     values = {name: value for name, value in values.items() if value is not None}
     if given["keep"]:

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from wraft.keeper._database import DatabaseDamagedError, DatabaseError, prepare_tables
-from wraft.storage.sqlite.integrity import DamageFound, check_log, inode
+from wraft.storage.sqlite.integrity import DamageFound, check_wal, inode
 
 FILE_NAME: Final = "keeper.sqlite3"
 
@@ -130,7 +130,7 @@ def _check_files(main: Path, log: Path, index: Path) -> None:
     # The index counts the committed frames of the log that has its salt: see SQLite's "WAL-mode
     # File Format". It is never synced, so after a power loss it can be behind, but not ahead.
     header = _header(index)
-    frames = check_log(log)
+    frames = check_wal(log)
     salt = _header(log)[16:24]
     if frames < int.from_bytes(header[16:20], sys.byteorder) and header.startswith(salt, 32):
         raise DamageFound(f"its write-ahead log is cut off after page {frames}")

@@ -66,7 +66,7 @@ class Admin:
         check_flag("await_voters", await_voters)
         driver = self._started()
         driver.require_running()
-        if (reason := bootstrap.why_refused(driver.raft)) is not None:
+        if (reason := bootstrap.why_cannot_bootstrap(driver.raft)) is not None:
             raise OperationRefused(reason)
         driver.put(Bootstrap(cluster=token_hex(8), awaits_voters=await_voters, by=requester(by)))
 

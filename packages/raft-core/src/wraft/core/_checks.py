@@ -153,7 +153,9 @@ def printable(text: str) -> str:
     """Escape line breaks and other control characters."""
     if text.isprintable():
         return text
-    return "".join(each if each.isprintable() else ascii(each)[1:-1] for each in text)
+    return "".join(
+        character if character.isprintable() else ascii(character)[1:-1] for character in text
+    )
 
 
 def requester(by: str) -> str:

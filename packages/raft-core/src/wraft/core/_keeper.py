@@ -244,10 +244,10 @@ def _vote(storage: KeeperStorage, request: RequestVote) -> VoteReply:
     theirs = (request.last_log_term, request.last_log_index)
     granted = request.term > state.term and theirs >= (state.last_term, state.last_index)
     if request.pre:
-        return VoteReply(request.term if granted else state.term, granted, pre=True)
+        return VoteReply(term=request.term if granted else state.term, granted=granted, pre=True)
     if granted:
         storage.state = replace(state, term=request.term)
-    return VoteReply(max(request.term, state.term), granted, pre=False)
+    return VoteReply(term=max(request.term, state.term), granted=granted, pre=False)
 
 
 def _append(storage: KeeperStorage, request: AppendEntries) -> AppendReply | None:

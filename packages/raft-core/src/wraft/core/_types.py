@@ -41,6 +41,18 @@ LOCAL: Final = ""
 ALL_MEMBERS: Final = ""
 """The address of a datagram for all other members."""
 
+NO_CLUSTER: Final = ""
+"""The cluster id of a member that has no configuration yet."""
+
+NO_SURVIVOR: Final = ""
+"""Stands for the survivor of a forced recovery if there was none, or if it is unknown."""
+
+AUTOMATIC: Final = ""
+"""Stands for the requester of a change that the leader has made itself."""
+
+UNNAMED: Final = ""
+"""The result of `name_of` for a member without a name."""
+
 ANY_APP: Final = ""
 """The app of a keeper, or of a member whose State has no name. It matches every app."""
 
@@ -133,7 +145,7 @@ def name_of(node_id: NodeId) -> str:
     (`Config.replacement_timeout`).
     """
     match = _NAMED.fullmatch(node_id)
-    return "" if match is None else match[1]
+    return UNNAMED if match is None else match[1]
 
 
 KEEPER_PREFIX: Final = "@"
@@ -152,7 +164,7 @@ GENERATION_BITS: Final = 52
 RANDOM_BITS: Final = 28
 """Once keepers have voted, the lowest bits of a term are random (`extensions.keepers`)."""
 
-ROUND_MASK: Final = 2**GENERATION_BITS - 2**RANDOM_BITS
+ELECTION_MASK: Final = 2**GENERATION_BITS - 2**RANDOM_BITS
 """The bits of a term that count elections above its random part. They are 0 in an ordinary term."""
 
 MAX_TERM_LEAP: Final = 2**48

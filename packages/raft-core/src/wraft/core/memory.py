@@ -41,20 +41,20 @@ class MemoryNetwork:
         check_number("max_payload", max_payload, whole=True)
         return MemoryTransport(self, max_payload)
 
-    def disconnect(self, one: NodeId, other: NodeId) -> None:
+    def disconnect(self, first: NodeId, second: NodeId) -> None:
         """Disconnect two members. Messages in flight between them are lost.
 
         :raises InvalidConfig: `one` or `other` is not an id, but for example a `Node`
         """
-        check_node_id(one, "one")
-        check_node_id(other, "other")
-        self._disconnected.add(frozenset((one, other)))
-        self._notify((one, other))
+        check_node_id(first, "one")
+        check_node_id(second, "other")
+        self._disconnected.add(frozenset((first, second)))
+        self._notify((first, second))
 
-    def connect(self, one: NodeId, other: NodeId) -> None:
+    def connect(self, first: NodeId, second: NodeId) -> None:
         """Undo `disconnect`."""
-        self._disconnected.discard(frozenset((one, other)))
-        self._notify((one, other))
+        self._disconnected.discard(frozenset((first, second)))
+        self._notify((first, second))
 
     def peers(self, node_id: NodeId) -> frozenset[NodeId]:
         if node_id not in self._transports:

@@ -27,7 +27,7 @@ Some keywords have a special meaning:
     truthy one. Otherwise, removing the element that has keyboard focus focuses the nearest control.
 `grouped`
     Set this on a `ul` that may get long, so that the browser skips off-screen rows. Each row needs
-    a `key`. The rows are wrapped in `div`s, so the selector `ul > li` does not match them.
+    a `key`. The rows are wrapped in `div` elements, so the selector `ul > li` misses them.
 `modal`
     Whether a `dialog` is open. Set it to False in `on_close`, which is also called for Escape.
 `on_click`, `on_blur`, and so on for each DOM event

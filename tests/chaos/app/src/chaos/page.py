@@ -152,5 +152,5 @@ def promise(start: Callable[[Callable[[Any], None]], None], seconds: float = 0.0
 
 def export(name: str, functions: dict[str, Callable[..., Any]]) -> None:
     """Add an object with these functions to `globalThis`."""
-    proxies = {each: create_proxy(function) for each, function in functions.items()}
+    proxies = {name: create_proxy(function) for name, function in functions.items()}
     setattr(globalThis, name, to_js(proxies, dict_converter=Object.fromEntries))

@@ -67,7 +67,7 @@ def test_a_blocked_member_campaigns_for_another_one_that_does_not_win() -> None:
     assert sent(member.wait(), RequestVote) == [], "the other one can win now"
     assert sent(member.wait(), RequestVote)
     member.follow()
-    assert not member.raft.code.has_waited
+    assert not member.raft.releases.has_waited
 
 
 def test_a_blocked_leader_hands_over_to_a_member_that_can_apply_the_log() -> None:

@@ -4,14 +4,14 @@ import pytest
 
 from tests.unit.core.support import Member, request_vote
 from wraft.core._consensus.effects import Bootstrap, HeaderReceived, PeersChanged
-from wraft.core._consensus.membership.bootstrap import why_refused
+from wraft.core._consensus.membership.bootstrap import why_cannot_bootstrap
 from wraft.core._types import Release
 from wraft.core._wire.messages import Header
 
 
 def test_the_cluster_begins_with_the_release_of_its_first_member() -> None:
     member = Member(configuration=None)
-    member.raft.code.release = Release(3, "c")
+    member.raft.releases.release = Release(3, "c")
     member.step(PeersChanged(frozenset("b")), HeaderReceived("b", Header(release=2)))
     member.slow = True
     member.step(Bootstrap("c1"))
@@ -23,7 +23,7 @@ def test_a_member_of_a_cluster_starts_no_other_one() -> None:
     before = member.raft.configuration
     member.step(Bootstrap("c2"))
     assert member.raft.configuration == before
-    assert "is in the cluster" in str(why_refused(member.raft))
+    assert "is in the cluster" in str(why_cannot_bootstrap(member.raft))
 
 
 @pytest.mark.parametrize("sign", ["a connected member", "an election", "lost records"])

@@ -163,7 +163,7 @@ async def test_a_token_that_has_taken_all_connections_makes_room_for_others(
     served = serve(member, Verdict.ACCEPTED, VERIFIER)
     async with with_token(member, []), with_token(member, []), Client(member.address).connect():
         await eventually(lambda: len(served) == 3, "the third client")
-        assert [each.is_closed for each in served] == [False, True, False]
+        assert [connection.is_closed for connection in served] == [False, True, False]
 
 
 async def test_a_stranger_cannot_send_thousands_of_empty_frames(

@@ -89,5 +89,5 @@ def test_each_change_is_reported_and_the_best_state_counts() -> None:
             : len(states)
         ] == states
     assert one.mesh.best_introducer.state is IntroducerState.JOINED
-    assert [each.status.state for each in one.mesh.introducers] == ["lost", "joined"]
+    assert [introducer.status.state for introducer in one.mesh.introducers] == ["lost", "joined"]
     assert one.mesh.best_introducer.error is None

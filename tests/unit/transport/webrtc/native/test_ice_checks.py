@@ -65,14 +65,14 @@ async def test_ends_connect_soon_after_the_network_returns(pair: Pair) -> None:
     pair.is_cut = True
     checks = IceChecks(pair.one), IceChecks(pair.two)
     connecting = [asyncio.create_task(end.connect()) for end in (pair.one, pair.two)]
-    for each in checks:
-        each.start()
+    for check in checks:
+        check.start()
     await pair.wait_for_repetitions()
     pair.is_cut = False
     async with asyncio.timeout(30):
         await asyncio.gather(*connecting)
-    for each in checks:
-        each.stop()
+    for check in checks:
+        check.stop()
 
 
 @pytest.mark.parametrize("end", ["connected", "stopped"])

@@ -16,8 +16,11 @@ from msgspec.structs import replace
 from wraft.core._config import DEFAULT_QUOTA
 from wraft.core._types import (
     ANY_APP,
+    AUTOMATIC,
     CLOSED,
     DRAFT,
+    NO_CLUSTER,
+    NO_SURVIVOR,
     Count,
     Name,
     NodeId,
@@ -49,7 +52,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     - `tombstones`: the members that clients have removed, newest last.
     - `target_size`: how many voters to grow to; 0 means the leader's `Config.target_size`.
     - `change`: the name of the last change that a client requested.
-    - `cluster`: the cluster id, chosen at bootstrap; "" until the member has a configuration.
+    - `cluster`: the cluster id, chosen at bootstrap, or `NO_CLUSTER`.
     - `survivor`: the member and time of the forced recovery that began this `generation`.
     - `chosen`: the members whose roles a client has set, newest last. The leader does not change
       these roles automatically (`membership.automatic`).
@@ -58,7 +61,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     - `awaits_voters`: the cluster began with one voter and expects more (`bootstrap`).
     - `app`: the name of the State of the member that bootstrapped the cluster.
     - `metadata`: sorted pairs of name and value (`Admin.set_metadata`).
-    - `by`, `via`: who requested this entry, and through which member; "" if it was automatic.
+    - `by`, `via`: who requested this entry, and through which member, or `AUTOMATIC`.
     - `release`: the release that applies subsequent commands (`extensions.releases`), or
       `DRAFT`.
     """
@@ -70,17 +73,17 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     tombstones: tuple[NodeId, ...] = ()
     target_size: Count = 0
     change: Name = ""
-    cluster: Name = ""
+    cluster: Name = NO_CLUSTER
     generation: Count = 0
-    survivor: Name = ""
+    survivor: Name = NO_SURVIVOR
     forced_at: Count = 0
     chosen: tuple[NodeId, ...] = ()
     quota_bytes: Count = DEFAULT_QUOTA
     awaits_voters: bool = False
     app: Name = ANY_APP
     metadata: tuple[tuple[Name, bytes], ...] = ()
-    by: Requester = ""
-    via: NodeId = ""
+    by: Requester = AUTOMATIC
+    via: NodeId = AUTOMATIC
     release: Release | None = None
 
     @classmethod

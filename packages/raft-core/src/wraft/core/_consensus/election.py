@@ -34,7 +34,7 @@ def may_start_election(raft: RaftState) -> bool:
         return True
     return (
         raft.configuration_index > raft.commit_index
-        and raft.node_id in raft.configurations[-2][1].all_voters
+        and raft.node_id in raft.previous_configuration().all_voters
     )
 
 

@@ -68,7 +68,7 @@ def on_peers_changed(raft: RaftState) -> None:
     if raft.configuration.keepers.intersection(new):
         poll(raft, limit)
     elif new and raft.leader is None:  # A new poll would let any server disturb an election.
-        raft.send(new, FetchLog(raft.commit_index, limit))
+        raft.send(new, FetchLog(after=raft.commit_index, limit=limit))
 
 
 def poll(raft: RaftState, limit: int = 0) -> None:
@@ -85,7 +85,7 @@ def poll(raft: RaftState, limit: int = 0) -> None:
             and raft.now - earlier.advanced_at < raft.config.storage_timeout
         ):
             raft.keepers.poll = Poll(earlier.source, advanced_at=earlier.advanced_at)
-        raft.send(raft.keepers.connected, FetchLog(raft.commit_index, limit))
+        raft.send(raft.keepers.connected, FetchLog(after=raft.commit_index, limit=limit))
 
 
 def on_fetch_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
@@ -128,7 +128,7 @@ def _on_voter_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
         current.source = current.request = None
         others = sorted(set(raft.keepers.connected) - current.free - {keeper})
         if others:  # Their replies were of no use while this one was ahead.
-            raft.send(tuple(others), FetchLog(raft.commit_index))
+            raft.send(tuple(others), FetchLog(after=raft.commit_index))
     _count(raft, current, keeper, reply)
 
 
@@ -201,7 +201,7 @@ def _take(raft: RaftState, keeper: NodeId, reply: FetchReply) -> FetchLog | None
         _merge(raft, reply.entries, reply.last_term)
         after += len(reply.entries)
         raft.commit_index = max(raft.commit_index, min(reply.commit_index, after))
-        return FetchLog(after, limit)
+        return FetchLog(after=after, limit=limit)
     return FetchLog(after=raft.commit_index, limit=limit, offset=raft.incoming_offset)
 
 

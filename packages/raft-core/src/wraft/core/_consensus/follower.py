@@ -11,7 +11,7 @@ from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.extensions import idle_heartbeats, keepers, lagging
 from wraft.core._consensus.membership.other_clusters import is_separate
 from wraft.core._consensus.state import RaftState
-from wraft.core._types import CONFIGURATION, FOLLOWER, ROUND_MASK, Entry, Index, NodeId, Term
+from wraft.core._types import CONFIGURATION, ELECTION_MASK, FOLLOWER, Entry, Index, NodeId, Term
 from wraft.core._wire.messages import (
     APPLIED,
     FAILED,
@@ -71,7 +71,7 @@ def _recognize_leader(raft: RaftState, sender: NodeId, message: AppendEntries) -
         entries, message.prev_log_index, message.prev_log_term, message.term
     ):
         return False
-    if message.term & ROUND_MASK:  # Keepers have voted in this cluster.
+    if message.term & ELECTION_MASK:  # Keepers have voted in this cluster.
         keepers.check_entries(raft, sender, message)
     if message.idle != raft.idleness.is_idle:
         idle_heartbeats.on_append_entries(raft, message)

@@ -35,7 +35,7 @@ _LAST_HEARD: Final = attrgetter("last_heard")
 
 def start_term(raft: RaftState, leadership: Leadership) -> None:
     """Append a no-op. Once it is committed, so are all entries before it (paper, 5.4.2 and 8)."""
-    raft.append((Entry(leadership.term_start, raft.term, NOOP, b""),))
+    raft.append((Entry(index=leadership.term_start, term=raft.term, kind=NOOP, data=b""),))
     changes.update_progress(raft, leadership)
     idle_heartbeats.on_activity(raft, leadership)
     lagging.on_term_start(raft)
@@ -143,7 +143,7 @@ def on_proposals(
     ):
         raft.answer(origin, [Answer(proposal.request, NOT_LEADER) for proposal in proposals])
         return
-    if raft.code.upgrade is not None and releases.own_upgrade(raft):
+    if raft.releases.upgrade is not None and releases.own_upgrade(raft):
         changes.switch_release(raft, leadership)  # Otherwise the earlier code would apply these.
     log, rejected = raft.log, []
     for proposal in proposals:
@@ -153,7 +153,17 @@ def on_proposals(
         if leadership.uncommitted_bytes + size > MAX_UNCOMMITTED_BYTES or size > MAX_PROPOSAL_BYTES:
             rejected.append(Answer(proposal.request, OVERLOADED))
         else:
-            log.append((Entry(log.last_index + 1, raft.term, COMMAND, proposal.data, raft.time),))
+            log.append(
+                (
+                    Entry(
+                        index=log.last_index + 1,
+                        term=raft.term,
+                        kind=COMMAND,
+                        data=proposal.data,
+                        time=raft.time,
+                    ),
+                )
+            )
             leadership.uncommitted_bytes += size
             leadership.pending[log.last_index] = proposer
             leadership.proposed.add(proposer)
@@ -168,7 +178,9 @@ def on_forward(raft: RaftState, sender: NodeId, message: Forward) -> None:
     if leadership is not None:
         on_proposals(raft, leadership, sender, message.proposals)
     else:
-        raft.answer(sender, [Answer(each.request, NOT_LEADER) for each in message.proposals])
+        raft.answer(
+            sender, [Answer(proposal.request, NOT_LEADER) for proposal in message.proposals]
+        )
 
 
 def on_applied(raft: RaftState, item: Applied) -> None:
@@ -177,10 +189,10 @@ def on_applied(raft: RaftState, item: Applied) -> None:
     for peer, answer in item.answers:
         by_peer.setdefault(peer, []).append(answer)
     leadership = raft.leadership
-    for peer, results in by_peer.items():
+    for peer, answers in by_peer.items():
         progress = None if leadership is None else leadership.progress.get(peer)
         commit = 0 if progress is None else min(raft.commit_index, progress.match_index)
-        for batch in batches(results, raft.config.max_append_bytes):
+        for batch in batches(answers, raft.config.max_append_bytes):
             reply = ForwardReply(term=raft.term, commit_index=commit, answers=batch)
             raft.send((peer,), reply, durable=raft.role is not LEADER)
         if progress is not None:

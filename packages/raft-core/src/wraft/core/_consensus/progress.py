@@ -6,7 +6,7 @@
     REPLICATE  The logs agree up to match_index. The leader sends entries without waiting, up to a
                window, and next_index increases with each message.
     SNAPSHOT   The entries that the peer needs are compacted, so the leader sends a snapshot.
-                          next_index is the entry after it. REPLICATE follows.
+               next_index is the entry after it. REPLICATE follows.
 
 match_index is always below next_index. A rejection moves the peer from REPLICATE to PROBE. If the
 transport cannot send a message, the leader retries from that message, not from the start of the

@@ -2,7 +2,7 @@
 
 A step takes the current time and a batch of inputs, and returns the effects to execute. It has no
 clock, I/O or randomness of its own, so the same steps always produce the same results. The handlers
-are functions over `RaftState`, in the other modules of `consensus`.
+are functions over `RaftState`, in the other modules of `_consensus`.
 """
 
 from collections.abc import Callable, Sequence
@@ -115,7 +115,7 @@ class Raft(RaftState):
         release: Release | None = None,
     ) -> None:
         super().__init__(config, restored, rng=rng, now=now, app=app)
-        self.code.release = release
+        self.releases.release = release
         amnesia.on_start(self, restored.incarnation)
 
     def step(self, now: float, inputs: Sequence[Input], time: Time = 0) -> Output:
@@ -508,7 +508,7 @@ def _next_write(raft: RaftState) -> Write | Checkpoint | None:
 
 def _take_applicable(raft: RaftState, out: Output) -> None:
     """Add the entries to apply: those that are both committed and durable on this member."""
-    if not raft.code.can_apply:
+    if not raft.releases.can_apply:
         return
     if raft.snapshot is not None and raft.applied_index < raft.snapshot.index:
         out.install = raft.snapshot

@@ -60,7 +60,7 @@ def confirm(raft: RaftState, leadership: Leadership) -> None:
     while waiting and waiting[0][0] <= acknowledged:
         _, index, origin, request = waiting.popleft()
         if origin != LOCAL:
-            raft.send((origin,), ReadIndexReply(request, index))
+            raft.send((origin,), ReadIndexReply(request=request, read_index=index))
         else:
             raft.confirmed_reads.append((index, request))
 

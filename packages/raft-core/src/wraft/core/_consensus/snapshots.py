@@ -37,7 +37,14 @@ def on_snapshot_taken(raft: RaftState, item: SnapshotTaken) -> None:
         place for place in reversed(raft.configurations) if place[0] <= item.index
     )
     starts = keepers.term_starts(raft, item.index)
-    raft.snapshot = Snapshot(item.index, term, position, configuration, item.data, starts)
+    raft.snapshot = Snapshot(
+        index=item.index,
+        term=term,
+        configuration_index=position,
+        configuration=configuration,
+        data=item.data,
+        term_starts=starts,
+    )
     raft.encoded_snapshot = None
     base = thrifty.limit_compaction(raft, _last_to_compact(raft, item))
     if base > raft.log.base_index:

@@ -34,10 +34,10 @@ from wraft.core._consensus.log import (
 from wraft.core._consensus.progress import PeerProgress
 from wraft.core._types import (
     CONFIGURATION,
+    ELECTION_MASK,
     FOLLOWER,
     LEADER,
     LOCAL,
-    ROUND_MASK,
     Entry,
     Index,
     NodeId,
@@ -63,7 +63,7 @@ from wraft.core.errors import InvariantBroken
 
 
 class RaftState:
-    """The state of one member. Outside of `consensus` its attributes are read-only.
+    """The state of one member. Outside of `_consensus` its attributes are read-only.
 
     `Raft` documents the arguments.
     """
@@ -77,7 +77,6 @@ class RaftState:
         "app",
         "applied_index",
         "candidacy",
-        "code",
         "commit_index",
         "config",
         "configuration",
@@ -103,6 +102,7 @@ class RaftState:
         "node_id",
         "now",
         "pending_writes",
+        "releases",
         "removal_notice_since",
         "removed",
         "removed_by_recovery",
@@ -181,7 +181,7 @@ class RaftState:
         """When each peer's current connection to this member was established."""
         self.headers: dict[NodeId, Header] = {}
         """The latest header of each peer (`membership.other_clusters`). The dict is replaced on
-        every change, so that `observability` can detect changes cheaply.
+        every change, so that `_observability` can detect changes cheaply.
         """
 
         # Members (`membership`).
@@ -209,7 +209,7 @@ class RaftState:
         self.idleness = Idleness()
         self.keepers = Keepers()
         self.lagging = Lagging()
-        self.code = ReleaseState()
+        self.releases = ReleaseState()
 
         # The election timer.
         self.leader_heard = -inf
@@ -276,10 +276,15 @@ class RaftState:
         self.reset_election_timer()
         return self.candidacy
 
+    def previous_configuration(self) -> Configuration:
+        """Return the configuration before the latest one. There must be one."""
+        _, configuration = self.configurations[-2]
+        return configuration
+
     def next_term(self) -> Term:
         """Return the term of this member's next election (see `extensions.keepers`)."""
         # A keeper could set the term to just below another leader's, and then stop being a voter.
-        if not (self.configuration.keepers or self.term & ROUND_MASK):
+        if not (self.configuration.keepers or self.term & ELECTION_MASK):
             return self.term + 1
         return self.keepers.next_term(self.term, self.rng)
 
@@ -289,7 +294,7 @@ class RaftState:
         self.leader = None
         self.term = self.next_term()
         self.vote_for(self.node_id)
-        self.candidacy = Candidacy({}, self.pending_writes.last_write + 1)
+        self.candidacy = Candidacy({}, vote_write=self.pending_writes.last_write + 1)
 
     def become_candidate_again(self, undecided: "Candidacy") -> None:
         """Return from the pre-vote to the election of the current term."""
@@ -320,7 +325,7 @@ class RaftState:
         """Discard state that is needed only while there is no leader."""
         self.log_summaries.clear()
         self.keepers.stop_fetching()
-        self.code.has_waited = False
+        self.releases.has_waited = False
 
     def vote_for(self, candidate: NodeId) -> None:
         """Vote in the current term, and reset the election timer."""
@@ -426,7 +431,7 @@ class RaftState:
         self._start_configurations(snapshot, ())
         self.commit_index = snapshot.index
         # The snapshot may skip past an entry that the state could not apply.
-        self.code.can_apply = True
+        self.releases.can_apply = True
         self.accepted_upto = max(self.accepted_upto or 0, snapshot.index)
         self.pending_writes.install()
 
@@ -697,7 +702,9 @@ class PendingWrites:
             self.first_unwritten = index
             self.truncated_from = min(self.truncated_from or index, index)
         self.durable_index = min(self.durable_index, index - 1)
-        self._in_flight = deque((w, min(last, index - 1), at) for w, last, at in self._in_flight)
+        self._in_flight = deque(
+            (write_id, min(last, index - 1), started) for write_id, last, started in self._in_flight
+        )
 
     def install(self) -> None:
         """Record that a leader's snapshot, not yet durable, has replaced the log."""
@@ -739,7 +746,10 @@ class PendingWrites:
 
     def waiting_time(self, now: float) -> float:
         """Return how many seconds the oldest write has been in flight, or 0 if there is none."""
-        return now - self._in_flight[0][2] if self._in_flight else 0.0
+        if not self._in_flight:
+            return 0.0
+        _, _, started = self._in_flight[0]
+        return now - started
 
     def is_stalled(self, now: float, timeout: float) -> bool:
         """Whether writes are in flight and none has become durable for `timeout` seconds.
@@ -748,6 +758,7 @@ class PendingWrites:
         """
         if not self._in_flight:
             return False
-        if self._in_flight[0][0] <= self._newest_checkpoint:
+        oldest_write, _, _ = self._in_flight[0]
+        if oldest_write <= self._newest_checkpoint:
             timeout *= CHECKPOINT_FACTOR
         return now - self.last_progress >= timeout

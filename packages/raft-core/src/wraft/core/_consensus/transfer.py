@@ -59,7 +59,7 @@ def should_hand_over(raft: RaftState) -> bool:
     configuration = raft.configuration
     if configuration.keepers:
         return not keepers.may_lead(raft)
-    return raft.node_id not in configuration.voters or not raft.code.can_apply
+    return raft.node_id not in configuration.voters or not raft.releases.can_apply
 
 
 def hand_over(raft: RaftState, leadership: Leadership) -> None:
@@ -72,7 +72,7 @@ def hand_over(raft: RaftState, leadership: Leadership) -> None:
     target = best_successor(raft, leadership)
     if target is not None:
         _start(raft, leadership, target, LOCAL, None)
-    elif raft.code.can_apply or not releases.sees_able_member(raft):
+    elif raft.releases.can_apply or not releases.sees_able_member(raft):
         raft.become_follower(raft.term, None)
 
 
@@ -86,7 +86,9 @@ def _start(
     # The successor stores the last entries and then its vote. Each may wait for an earlier write.
     writes = min(4 * raft.pending_writes.latency, raft.config.storage_timeout)
     deadline = raft.now + raft.config.election_timeout + writes
-    leadership.transfer = LeadershipTransfer(target, deadline, origin, request)
+    leadership.transfer = LeadershipTransfer(
+        target=target, deadline=deadline, origin=origin, request=request
+    )
 
 
 def advance(

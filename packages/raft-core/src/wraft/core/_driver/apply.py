@@ -120,7 +120,7 @@ class Applier(Struct, frozen=True):
         old = raft.configuration.release
         new = programs.own.release
         has_applied_old = programs.release == old
-        has_offered = raft.code.upgrade == (old, new)
+        has_offered = raft.releases.upgrade == (old, new)
         may_offer = has_applied_old and old != new and not has_offered
         if self.health.blocked or (programs.is_lazy and not may_offer):
             return

@@ -171,4 +171,4 @@ class PeerHeaders:
 
     def _make_greeting(self) -> Greeting:
         raft = self._raft
-        return Greeting(len(raft.configuration.voters), raft.commit_index)
+        return Greeting(voters=len(raft.configuration.voters), commit_index=raft.commit_index)

@@ -268,7 +268,7 @@ class Proposals(Timed):
                 outcomes[request] = answer
                 missing -= 1
                 if not missing:
-                    done([outcomes[each] for each in requests])
+                    done([outcomes[request] for request in requests])
             elif missing > 0:
                 missing = 0
                 done(answer)

@@ -21,7 +21,7 @@ from wraft.core._consensus.membership.other_clusters import are_other_apps, wron
 from wraft.core._journal.startup import append_and_wait, latest_configuration
 from wraft.core._release import check_state, releases_of
 from wraft.core._state_machine import StateMachine, Timer, decode_session_commands
-from wraft.core._types import COMMAND, CONFIGURATION, DRAFT, Entry
+from wraft.core._types import AUTOMATIC, COMMAND, CONFIGURATION, DRAFT, Entry
 from wraft.core._values import SchemaMismatch
 from wraft.core._wire.records import Step, encode_record
 from wraft.core.errors import OperationRefused, UnsupportedVersion, WrongApp
@@ -105,7 +105,7 @@ async def _convert(storage: Storage, restored: Restored, stored: Configuration) 
     """Write what the only voter would write as the leader of a new term."""
     node_id, term = restored.node_id, restored.term + 1
     index = restored.base_index + len(restored.entries) + 1
-    configuration = replace(stored, release=DRAFT, by="", via=node_id)
+    configuration = replace(stored, release=DRAFT, by=AUTOMATIC, via=node_id)
     entry = Entry(index, term, CONFIGURATION, encode_configuration(configuration))
     incarnation = replace(restored.incarnation, configuration_index=index)
     step = Step(

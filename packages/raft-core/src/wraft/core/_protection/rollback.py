@@ -113,6 +113,7 @@ class RedoLog:
         self._budget -= _COMMAND_WEIGHT
         if self._budget < 0:
             self._save()
+            self._on_progress()
 
     def roll_back(self) -> None:
         """Undo all changes that were not recorded.

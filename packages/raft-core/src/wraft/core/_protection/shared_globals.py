@@ -182,8 +182,8 @@ class AliasGuard:
                 if not self._globals.are_always_counted(value for _, value in known):
                     self._has_missed = True
                     self._report_row(f"{known[0][0]} holds")
-                for each in state, *copies:
-                    copy_into(each, each, self._on_progress)
+                for target in state, *copies:
+                    copy_into(target, target, self._on_progress)
         if self.error is not None:
             raise SharedObject(self.error)
 

@@ -65,7 +65,7 @@ class Converter:
     def are_unchanged_since(self, version: int, commands: Collection[bytes]) -> bool:
         """Whether these commands of this release mean the same in all since `version`."""
         with suppress(Exception):  # The user's hook need not expect a command in the new form.
-            return all(self._fit(each, commands) for each in range(version, self.version))
+            return all(self._fit(number, commands) for number in range(version, self.version))
         return False
 
     def _fit(self, version: int, commands: Collection[bytes]) -> bool:

@@ -180,16 +180,16 @@ class Program:
             raise
         # Timers and random numbers advance a context, so each copy then needs a new one.
         is_used = context.timers or context._random  # noqa: SLF001 - not for commands to see
-        # Reading the clock is costly, so only a slow command reports each of its runs.
+        # Reading the clock is costly, so report each run only when a heartbeat is nearly due.
         on_progress = self._observers.on_progress
-        is_slow = on_progress is not None and on_progress()
+        is_heartbeat_near = on_progress is not None and on_progress()
         if self._rollback is not None:
             self._rollback.record(command, data, new_context() if is_used else context)
-            if is_slow:
+            if is_heartbeat_near:
                 self._on_progress()
         if self.mirror is not None:
             self.mirror.apply(command, data, new_context() if is_used else context)
-            if is_slow:
+            if is_heartbeat_near:
                 self._on_progress()
         return result
 
@@ -227,6 +227,7 @@ class Program:
         except ValueChanged as error:
             return _without_result(str(error))
         if len(data) > MAX_RESULT_BYTES:
+            self._on_progress()  # Encoding it may have taken long.
             return _without_result(f"has {len(data)} bytes; the limit is {MAX_RESULT_BYTES}")
         return Outcome(APPLIED, data)
 

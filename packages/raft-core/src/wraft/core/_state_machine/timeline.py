@@ -30,7 +30,7 @@ class Timer(Struct, frozen=True, array_like=True, gc=False):
     """If True, `when` is the duration of a `call_later`, and the timer is due only once an
     entry names it."""
     version: Count = 0
-    """The number of the release that set it (`conversion`)."""
+    """The number of the release that set it."""
 
 
 class Timeline(Struct, array_like=True, dict=True):

@@ -112,7 +112,7 @@ def _columns(
     expected = _split_classes(kind)
     may_split = len(path) < _MAX_PATH and (expected or isinstance(kind, inspect.UnionType))
     classes = set(map(type, items)) if may_split else set()
-    fits = bool(classes) and all(issubclass(each, expected) for each in classes)
+    fits = bool(classes) and all(issubclass(kind, expected) for kind in classes)
     if isinstance(kind, inspect.StructType | inspect.DataclassType) and fits:
         for field in kind.fields:
             column = list(map(attrgetter(field.name), items))

@@ -14,6 +14,8 @@ from wraft.core._types import (
     ANY_APP,
     LOCAL,
     MAX_ITEMS,
+    NO_CLUSTER,
+    NO_SURVIVOR,
     Count,
     Entry,
     FirstNumber,
@@ -421,8 +423,7 @@ class Datagrams(Struct, frozen=True, array_like=True, tag=21):
     datagrams: tuple[Datagram, ...]
 
 
-# --- copies of the state (`_driver.state_transfer`)
-# -----------------------------------------------
+# --- copies of the state (`_driver.state_transfer`) -----------------------------------------------
 
 
 @final
@@ -543,7 +544,7 @@ AnyMessage: TypeAlias = Message | DriverMessage
 class Header(Struct, frozen=True, array_like=True):
     """What a member announces about itself. New fields go at the end and have defaults.
 
-    - `cluster`: the id of its cluster, or "" before it has one.
+    - `cluster`: the id of its cluster, or `NO_CLUSTER`.
     - `generation`: the number of forced recoveries; `survivor` names the latest, if known.
     - `release`: the number of its own release.
     - `can_apply`: False if it has stopped at an entry that it cannot apply.
@@ -553,9 +554,9 @@ class Header(Struct, frozen=True, array_like=True):
     - `is_draft`: whether it was started as a member of a draft.
     """
 
-    cluster: Name = ""
+    cluster: Name = NO_CLUSTER
     generation: Count = 0
-    survivor: Name = ""
+    survivor: Name = NO_SURVIVOR
     release: Count = 0
     can_apply: bool = True
     voter_priority: Count = 2

@@ -143,7 +143,9 @@ def _instructions(kind: type, directory: Path, port: int, token: str) -> str:
         arguments = "".join(f', "{parameter}": ...' for parameter in method.parameter_types)
         shell.append(f"""wraft propose '{{"type": "{method.name}"{arguments}}}'""")
     shell += [
-        f"wraft query {name}" for name, it in queries_of(kind).items() if not it.parameter_types
+        f"wraft query {name}"
+        for name, query in queries_of(kind).items()
+        if not query.parameter_types
     ][:1]
     shell.append("wraft state")
     return "\n".join(

@@ -207,9 +207,9 @@ class Tokens:
             try:
                 await self.catch_up(timeout)
                 left = {
-                    token_id: each
-                    for token_id, each in self._records().items()
-                    if not each.is_revoked
+                    token_id: record
+                    for token_id, record in self._records().items()
+                    if not record.is_revoked
                 }
                 if not left:
                     return tuple(revoked)

@@ -59,9 +59,9 @@ class Invariants:
             self.state_machine_safety,
         )
         # Call only the overridden methods, because this runs at each of millions of steps.
-        self._started = [each.started for each in self._with("started")]
-        self._stepped = [each.stepped for each in self._with("stepped")]
-        self._transmitted = [each.transmitted for each in self._with("transmitted")]
+        self._started = [invariant.started for invariant in self._with("started")]
+        self._stepped = [invariant.stepped for invariant in self._with("stepped")]
+        self._transmitted = [invariant.transmitted for invariant in self._with("transmitted")]
 
     def started(self, member: MemberView, durable: Durable) -> None:
         """A member has started from its durable state."""
@@ -86,19 +86,21 @@ class Invariants:
 
     def answered(self, durable: Durable, commit_index: Index, to: NodeId, reply: Message) -> None:
         """A keeper replies to a member; `durable` and `commit_index` are what it has stored."""
-        for each in self.all:
-            each.answered(durable, commit_index, to, reply)
+        for invariant in self.all:
+            invariant.answered(durable, commit_index, to, reply)
 
     def cluster_forced(self, durable: Durable) -> None:
         """A forced recovery has rewritten this survivor's journal, but it has not restarted yet."""
-        for each in self.all:
-            each.cluster_forced(durable)
+        for invariant in self.all:
+            invariant.cluster_forced(durable)
 
     def cloned(self, durable: Durable) -> None:
         """A stopped member's storage was rolled back to the image `durable`."""
-        for each in self.all:
-            each.cloned(durable)
+        for invariant in self.all:
+            invariant.cloned(durable)
 
     def _with(self, method: str) -> list[Invariant]:
         inherited = getattr(Invariant, method)
-        return [each for each in self.all if getattr(type(each), method) is not inherited]
+        return [
+            invariant for invariant in self.all if getattr(type(invariant), method) is not inherited
+        ]

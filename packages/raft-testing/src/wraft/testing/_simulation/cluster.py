@@ -457,7 +457,7 @@ class SimulatedCluster:
         if self.profile.changes_programs:
             if any(isinstance(item, ApplyFailed) for item in inputs):
                 self.counts["outdated member"] += 1
-            if raft.role is Role.LEADER and not raft.code.can_apply:
+            if raft.role is Role.LEADER and not raft.releases.can_apply:
                 self.counts["steps of outdated leaders"] += 1
         if output.role is Role.LEADER:
             self.counts["leaders"] += 1

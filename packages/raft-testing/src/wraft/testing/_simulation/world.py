@@ -263,13 +263,15 @@ def _check_releases(cluster: SimulatedCluster) -> None:
             check_payments(name, member.ledger)
             versions.append(member.ledger.applied_by)
     longest = max(versions, key=len, default=[])
-    if any(each != longest[: len(each)] for each in versions):
+    if any(version != longest[: len(version)] for version in versions):
         raise InvariantViolated("state machine safety", f"applied by other releases: {versions}")
 
 
 def _check_contexts(cluster: SimulatedCluster) -> None:
     """Check that each command had a valid context, and the same one on every member."""
-    ledgers = [each.ledger for name, each in cluster.members.items() if name not in cluster.retired]
+    ledgers = [
+        member.ledger for name, member in cluster.members.items() if name not in cluster.retired
+    ]
     with_context = [ledger for ledger in ledgers if isinstance(ledger, ContextLedger)]
     longest = max((ledger.contexts for ledger in with_context), key=len, default=[])
     for ledger in with_context:

@@ -331,7 +331,7 @@ def check(
     explored = 0
     gave_up: Verdict | None = None
     for key, own in by_key.items():
-        own.sort(key=lambda each: each.called)
+        own.sort(key=lambda operation: operation.called)
         search = Search(model, own)
         result = search.run(limit)
         explored += search.explored
@@ -356,9 +356,9 @@ def _smallest_failure(
     later return.
     """
     ends = sorted(
-        (each.returned, number)
-        for number, each in enumerate(operations)
-        if each.returned is not None
+        (operation.returned, number)
+        for number, operation in enumerate(operations)
+        if operation.returned is not None
     )
     assert failed.reached is not None
     # The failed search has explained all earlier returns, although it considered more of them.

@@ -75,4 +75,4 @@ class Recorder(Generic[Input, Output]):
     @property
     def operations(self) -> Sequence[Operation[Input, Output]]:
         """All operations in call order, including those that have not returned."""
-        return sorted([*self._done, *self._open.values()], key=lambda each: each.called)
+        return sorted([*self._done, *self._open.values()], key=lambda operation: operation.called)

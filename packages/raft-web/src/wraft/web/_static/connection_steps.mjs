@@ -36,7 +36,7 @@ function serverUrls(addresses) {
 }
 
 // Returns the address without a password and parameters, to show it. Like `public_address` in
-// wraft/transport/webrtc/_signalling/addresses.py.
+// wraft/transport/common/introducer_addresses.py.
 export const publicAddress = (url) => url.replace(/\/\/[^/?]*@/, "//").replace(/\?.*/, "");
 
 // Like `_token` in wraft/web/_shell/hosts/tab.py.
@@ -54,7 +54,7 @@ function iceServer(scheme, server) {
   return { urls: `${scheme}:${host}`, username, credential };
 }
 
-// Like `parse_broker_address` in wraft/transport/webrtc/_signalling/addresses.py.
+// Like `parse_broker_address` in wraft/transport/common/introducer_addresses.py.
 function parseAddress(address) {
   const url = new URL(address.replace(/^mqtt/, "ws"));
   const hasPath = /^\w+:\/\/[^/?]+\//.test(address);

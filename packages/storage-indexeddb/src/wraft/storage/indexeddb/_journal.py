@@ -152,7 +152,7 @@ def journal_prefix(app: str, cluster_name: str, member: str) -> str:
 def journal_name(app: str, cluster_name: str, member: str) -> str:
     """Return the name of the database for a member's journal.
 
-    :raises InvalidConfig: as `journal_prefix`
+    :raises InvalidConfig: the app's name, the cluster's name or the member's id is invalid
     """
     return journal_prefix(app, cluster_name, member) + JOURNAL
 
@@ -160,7 +160,7 @@ def journal_name(app: str, cluster_name: str, member: str) -> str:
 def synced_name(app: str, cluster_name: str, member: str) -> str:
     """Return the name of the database for a member's synced record.
 
-    :raises InvalidConfig: as `journal_prefix`
+    :raises InvalidConfig: the app's name, the cluster's name or the member's id is invalid
     """
     return journal_prefix(app, cluster_name, member) + SYNCED
 

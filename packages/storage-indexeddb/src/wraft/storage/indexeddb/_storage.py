@@ -79,7 +79,7 @@ class IndexedDbStorage:
     :param name: a name that `journal_name` returned
     :param on_lost: called once if the database is removed while this object is in use, or if a
         dropped connection cannot be restored. Every later write fails
-    :param purpose: what the database is for; see `journal`
+    :param purpose: what the database is for, which is part of its name (`journal_name`)
     :raises InvalidConfig: `name` is not valid for this purpose
     """
 

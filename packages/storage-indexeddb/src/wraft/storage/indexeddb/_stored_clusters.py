@@ -23,7 +23,7 @@ async def find_member(
 
     :raises JournalDamaged: there are several
     :raises StorageError: the browser does not list its databases
-    :raises InvalidConfig: as `journal_name`; also in the functions below
+    :raises InvalidConfig: as `journal_name`
     """
     names = await _databases(browser, cluster_prefix(app, cluster_name))
     return only_member(app, sorted(name.member for name in names if name.purpose == purpose))

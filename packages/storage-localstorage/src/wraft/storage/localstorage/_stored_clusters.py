@@ -145,7 +145,7 @@ async def lock_member(
         `IndexedDbStorage` reliably rejects such writes, but `LocalStorage` does not
     :raises StorageInUse: another tab of this browser has the lock
     :raises StorageError: the browser has no Web Locks for this page
-    :raises InvalidConfig: as `journal_prefix`
+    :raises InvalidConfig: the app's name, the cluster's name or the member's id is invalid
     """
     from js import navigator  # noqa: PLC0415 - it exists only inside Pyodide
 

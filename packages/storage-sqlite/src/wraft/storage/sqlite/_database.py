@@ -25,7 +25,7 @@ from wraft.storage.sqlite._journal import (
     translated,
     write_checkpoint,
 )
-from wraft.storage.sqlite.integrity import DamageFound, check_log, inode
+from wraft.storage.sqlite.integrity import DamageFound, check_wal, inode
 
 _LOG_LIMIT = 4 * 1024 * 1024
 """SQLite truncates a longer write-ahead log to this many bytes."""
@@ -69,7 +69,7 @@ class Database:
                 check_header(path)
                 self._needs_log = self._log.exists()
                 """Whether the log may hold commits that are not in the file."""
-                check_log(self._log)
+                check_wal(self._log)
                 self._connection = _connect(path)
         except BaseException:
             self._lock.release()
@@ -146,8 +146,9 @@ class Database:
         """
         with suppress(sqlite3.Error):
             rows = self._connection.execute("PRAGMA wal_checkpoint(PASSIVE)").fetchall()
-            if rows and rows[0][0] == 0 and rows[0][1] == rows[0][2]:
-                self._log_size = 0
+            for is_busy, frames, merged_frames in rows:
+                if not is_busy and merged_frames == frames:
+                    self._log_size = 0
 
     def close(self) -> None:
         """Mark the member as stopped, and close the file."""

@@ -219,22 +219,22 @@ def create_journal(path: Path, cluster_name: str, node_id: str) -> None:
             f"The directory {path.parent} of the journal {path.name} does not exist. Create it, or "
             "check that its disk is mounted."
         )
-    draft = path.with_name(f"{path.name}-new-{secrets.token_hex(4)}")
-    file = os.open(draft, os.O_CREAT | os.O_EXCL | os.O_RDWR, 0o600)
+    temporary = path.with_name(f"{path.name}-new-{secrets.token_hex(4)}")
+    file = os.open(temporary, os.O_CREAT | os.O_EXCL | os.O_RDWR, 0o600)
     try:
-        _fill(draft, cluster_name, node_id)
+        _fill(temporary, cluster_name, node_id)
         os.fsync(file)
         # Unlike a rename, a hard link does not replace a file that another process just created.
         with suppress(FileExistsError):
-            os.link(draft, path)
+            os.link(temporary, path)
     finally:
         os.close(file)
-        draft.unlink()
+        temporary.unlink()
     sync_directory(path.parent)
 
 
-def _fill(draft: Path, cluster_name: str, node_id: str) -> None:
-    with closing(sqlite3.connect(draft, isolation_level=None)) as connection:
+def _fill(temporary: Path, cluster_name: str, node_id: str) -> None:
+    with closing(sqlite3.connect(temporary, isolation_level=None)) as connection:
         # The caller fsyncs the file once, at the end.
         connection.executescript(
             f"PRAGMA synchronous = OFF; PRAGMA application_id = {APPLICATION};"

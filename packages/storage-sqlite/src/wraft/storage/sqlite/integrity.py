@@ -8,7 +8,7 @@ from pathlib import Path
 from struct import Struct
 from typing import BinaryIO
 
-__all__ = ["DamageFound", "check_log", "inode", "sync_directory"]
+__all__ = ["DamageFound", "check_wal", "inode", "sync_directory"]
 
 
 class DamageFound(Exception):
@@ -50,7 +50,7 @@ _SECTOR = 512
 _Sums = tuple[int, int]
 
 
-def check_log(path: Path) -> int:
+def check_wal(path: Path) -> int:
     """Check a write-ahead log, and return how many frames are valid. A missing log has none.
 
     SQLite reads the log up to the first frame with a bad checksum, and assumes that a crash cut off

@@ -437,7 +437,7 @@ class KeeperConnection:
         self._unanswered = 0
         self._unsolicited = None
         work = (self._read(socket), self._write(socket), self._watch())
-        tasks = [asyncio.create_task(each) for each in work]
+        tasks = [asyncio.create_task(coroutine) for coroutine in work]
         try:
             await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
         finally:

@@ -214,8 +214,8 @@ class _Follower:
         if reply.chunk is not None:
             self._take_chunk(keeper, reply.chunk)
         copies = self._agreeing()
-        for each in copies:
-            self._apply(each.reply, copies)
+        for source in copies:
+            self._apply(source.reply, copies)
         offset = keeper.incoming.offset if keeper.incoming else 0
         is_same = (viewer.index, offset) == (reply.request.after, reply.request.offset)
         waits = is_same or viewer.index >= reply.last_index or viewer.error is not None

@@ -415,7 +415,9 @@ class _Mesh(Owner):
             return
         known = self.copies
         # Two addresses that prove the same id lead to one keeper, which has one vote.
-        self.copies = {each.info.keeper_id: each for each in self.keepers if each.info.keeper_id}
+        self.copies = {
+            keeper.info.keeper_id: keeper for keeper in self.keepers if keeper.info.keeper_id
+        }
         if self.copies != known:
             self.callbacks.peers_changed(frozenset(self.relay.connected))
         self.relay.update()

@@ -214,8 +214,8 @@ class OwnAddresses:
         if len(self._hosts) > _MAX_HOSTS:
             del self._hosts[next(iter(self._hosts))]
         # Another machine cannot use the loopback address.
-        outside = [each for each in self._hosts if not ipaddress.ip_address(each).is_loopback]
-        self.known = tuple(str(Address(each, self._port)) for each in outside or self._hosts)
+        outside = [host for host in self._hosts if not ipaddress.ip_address(host).is_loopback]
+        self.known = tuple(str(Address(host, self._port)) for host in outside or self._hosts)
 
 
 def _plain(host: str) -> str:

@@ -216,9 +216,10 @@ class ServedClients:
         self._clients[connection] = client
         if len(self._clients) > _MAX_CLIENTS:
             # The token with the most connections loses its newest, so it cannot lock others out.
-            counts = Counter(each.token for each in self._clients.values())
+            counts = Counter(client.token for client in self._clients.values())
             newest = max(
-                reversed(self._clients), key=lambda each: counts[self._clients[each].token]
+                reversed(self._clients),
+                key=lambda connection: counts[self._clients[connection].token],
             )
             self._evict(newest, f"this member has {_MAX_CLIENTS} clients already")
 

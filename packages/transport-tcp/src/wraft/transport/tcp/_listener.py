@@ -70,12 +70,12 @@ class Listener:
             if missing is not None and not opened:
                 raise missing
         except OSError as error:
-            for each in opened:
-                each.close()
+            for listening in opened:
+                listening.close()
             reason = "the address is in use" if error.errno == errno.EADDRINUSE else error.strerror
             raise OSError(error.errno, f"cannot listen on {self._address}: {reason}") from error
         self._sockets = opened
-        self._tasks = [asyncio.create_task(self._serve(each)) for each in opened]
+        self._tasks = [asyncio.create_task(self._serve(listening)) for listening in opened]
 
     async def stop(self) -> None:
         """Stop accepting connections. Idempotent."""
@@ -84,8 +84,8 @@ class Listener:
         def stop_accepting() -> None:
             # Otherwise asyncio reports an error if a connection arrives now.
             with suppress(NotImplementedError):  # The event loop of Windows has no readers.
-                for each in opened:
-                    asyncio.get_running_loop().remove_reader(each)
+                for listening in opened:
+                    asyncio.get_running_loop().remove_reader(listening)
 
         stop_accepting()
         await asyncio.sleep(0)  # A task that is cancelled now would drop what was just accepted.
@@ -94,8 +94,8 @@ class Listener:
             task.cancel()
         if self._tasks:
             await asyncio.wait(self._tasks)
-        for each in opened:
-            each.close()
+        for listening in opened:
+            listening.close()
 
     def _open(self, family: int, host: str) -> socket.socket:
         is_dual = family == socket.AF_INET6 and not host

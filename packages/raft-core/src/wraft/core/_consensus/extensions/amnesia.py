@@ -127,7 +127,7 @@ def was_alone(raft: RaftState) -> bool:
     return (
         raft.configuration_index > raft.pending_writes.durable_index
         and len(raft.configurations) > 1
-        and raft.configurations[-2][1].members == {raft.node_id}
+        and raft.previous_configuration().members == {raft.node_id}
     )
 
 
@@ -174,4 +174,4 @@ def finish_recovery(raft: RaftState, peer: NodeId, message: AppendReply) -> None
     If the message is lost, the peer's next reply triggers it again.
     """
     if message.accepted and message.match_index >= raft.amnesia.goals[peer]:
-        raft.send((peer,), Recovered(raft.term, message.memory_epoch))
+        raft.send((peer,), Recovered(term=raft.term, memory_epoch=message.memory_epoch))

@@ -16,7 +16,7 @@ from wraft.core._consensus.log import Snapshot
 from wraft.core._consensus.progress import REPLICATE, OutgoingSnapshot, PeerProgress
 from wraft.core._consensus.quorum import is_quorum
 from wraft.core._consensus.state import Leadership, RaftState
-from wraft.core._types import ROUND_MASK, Index, NodeId, Term, is_keeper
+from wraft.core._types import ELECTION_MASK, Index, NodeId, Term, is_keeper
 from wraft.core._wire.messages import AppendEntries, SnapshotReply
 from wraft.core.errors import Diverged
 
@@ -52,7 +52,7 @@ def may_lead(raft: RaftState) -> bool:
 
     It may lead even while recovering, because its own log does not count. A newcomer adds itself.
     """
-    return raft.code.can_apply and raft.node_id not in raft.configuration.tombstones
+    return raft.releases.can_apply and raft.node_id not in raft.configuration.tombstones
 
 
 def candidates(raft: RaftState) -> frozenset[NodeId]:
@@ -84,7 +84,7 @@ def term_starts(raft: RaftState, last: Index) -> tuple[tuple[Index, Term], ...]:
     later = (
         (index, term)
         for index, term in log.terms()
-        if after < index <= last and term & ROUND_MASK and term != log.term_at(index - 1)
+        if after < index <= last and term & ELECTION_MASK and term != log.term_at(index - 1)
     )
     return (*compacted, *later)[-MAX_TERM_STARTS:]
 
@@ -134,9 +134,10 @@ def has_leaders_entry(raft: RaftState, index: Index) -> bool:
 def replaces_committed(raft: RaftState, index: Index, term: Term) -> bool:
     """Whether this member has committed an entry with a different term at `index`."""
     own = raft.log.term_at(index)
-    if index < raft.log.base_index and raft.snapshot is not None and term & ROUND_MASK:
+    if index < raft.log.base_index and raft.snapshot is not None and term & ELECTION_MASK:
         own = max(
-            (term for start, term in raft.snapshot.term_starts if start <= index), default=None
+            (start_term for start, start_term in raft.snapshot.term_starts if start <= index),
+            default=None,
         )
     return index <= raft.commit_index and own not in (None, term)
 

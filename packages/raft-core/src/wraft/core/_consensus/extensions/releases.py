@@ -34,7 +34,7 @@ from wraft.core._wire.messages import NO_HEADER
 
 def on_apply_failed(raft: RaftState, item: ApplyFailed) -> None:
     """Apply nothing more until the next start, or until a leader's snapshot replaces the entry."""
-    raft.code.can_apply = False
+    raft.releases.can_apply = False
     raft.applied_index = item.applied_index
     raft.reconsider_members()
 
@@ -42,7 +42,7 @@ def on_apply_failed(raft: RaftState, item: ApplyFailed) -> None:
 def may_lead(raft: RaftState, member: NodeId) -> bool:
     """Whether a member can apply all entries, as far as this one knows."""
     if member == raft.node_id:
-        return raft.code.can_apply
+        return raft.releases.can_apply
     return raft.headers.get(member, NO_HEADER).can_apply
 
 
@@ -59,7 +59,7 @@ def sees_able_member(raft: RaftState) -> bool:
 
 def may_campaign(raft: RaftState) -> bool:
     """Whether this voter can apply the log, or could replicate it to one that can."""
-    return raft.code.can_apply or sees_able_member(raft)
+    return raft.releases.can_apply or sees_able_member(raft)
 
 
 def lets_others_campaign(raft: RaftState) -> bool:
@@ -67,10 +67,10 @@ def lets_others_campaign(raft: RaftState) -> bool:
 
     A voter that cannot apply the log waits once, so that one that can has a chance to win.
     """
-    if raft.code.can_apply or raft.code.has_waited:
+    if raft.releases.can_apply or raft.releases.has_waited:
         return False
     raft.become_follower(raft.term, None)
-    raft.code.has_waited = True
+    raft.releases.has_waited = True
     raft.reset_election_timer()
     return True
 
@@ -86,7 +86,7 @@ def outdated_members(raft: RaftState) -> frozenset[NodeId]:
 
 
 def on_upgrade_offered(raft: RaftState, item: UpgradeOffered) -> None:
-    raft.code.upgrade = item.old, item.new
+    raft.releases.upgrade = item.old, item.new
     raft.reconsider_members()
 
 
@@ -100,9 +100,9 @@ def forget_offers(raft: RaftState) -> None:
 
 def own_upgrade(raft: RaftState) -> tuple[Release, Release] | None:
     """Return the cluster's release and this member's, if this member offers to switch."""
-    upgrade = raft.code.upgrade
+    upgrade = raft.releases.upgrade
     is_current = upgrade is not None and upgrade[0] == raft.configuration.release
-    return upgrade if is_current and raft.code.can_apply else None
+    return upgrade if is_current and raft.releases.can_apply else None
 
 
 def next_release(raft: RaftState) -> Release | None:
@@ -127,7 +127,7 @@ def blocking_members(raft: RaftState) -> tuple[NodeId, ...]:
 def members_releases(raft: RaftState) -> dict[NodeId, int]:
     """Return the number of each member's own release, or 0 if it is unknown."""
     numbers = {peer: header.release for peer, header in raft.headers.items()}
-    numbers[raft.node_id] = raft.code.release_number
+    numbers[raft.node_id] = raft.releases.release_number
     return {member: numbers.get(member, 0) for member in sorted(raft.configuration.replicas)}
 
 

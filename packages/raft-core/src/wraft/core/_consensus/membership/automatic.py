@@ -43,7 +43,7 @@ from wraft.core._consensus.extensions.releases import outdated_members
 from wraft.core._consensus.membership.other_clusters import may_join, own_header
 from wraft.core._consensus.membership.ranking import Ranking
 from wraft.core._consensus.state import Leadership, RaftState
-from wraft.core._types import NodeId, is_keeper, name_of
+from wraft.core._types import UNNAMED, NodeId, is_keeper, name_of
 from wraft.core._wire.messages import Header
 
 # --- what the leader observes of its peers --------------------------------------------------------
@@ -363,7 +363,7 @@ def next_growth(
         free += len(evicted)
     learners.update(new[: max(free, 0)])
     if new and free < len(new):
-        vacant = {name_of(voter) for voter in disconnected} - {"", *map(name_of, learners)}
+        vacant = {name_of(voter) for voter in disconnected} - {UNNAMED, *map(name_of, learners)}
         learners.update({name_of(peer): peer for peer in new if name_of(peer) in vacant}.values())
     if learners == set(configuration.learners):
         return None

@@ -32,7 +32,7 @@ def peers_in_cluster(raft: RaftState) -> tuple[NodeId, ...]:
     return tuple(peer for peer in sorted(raft.connected & headers.keys()) if headers[peer].cluster)
 
 
-def why_refused(raft: RaftState) -> str | None:
+def why_cannot_bootstrap(raft: RaftState) -> str | None:
     """Return why this member must not bootstrap, or None if it knows of no cluster."""
     if raft.configuration.voters:
         return f"this member is in the cluster {own_header(raft).cluster_id} already"
@@ -53,7 +53,7 @@ def awaits_voters(raft: RaftState) -> bool:
 
 def on_bootstrap(raft: RaftState, item: Bootstrap) -> None:
     """Append the first configuration, and campaign immediately: there can be no other leader."""
-    if why_refused(raft) is not None:
+    if why_cannot_bootstrap(raft) is not None:
         return
     first = Configuration(
         (raft.node_id,),
@@ -62,10 +62,12 @@ def on_bootstrap(raft: RaftState, item: Bootstrap) -> None:
         app=raft.app,
         by=item.by,
         via=raft.node_id,
-        release=raft.code.release,
+        release=raft.releases.release,
     )
     raft.become_follower(1, None)
-    raft.append((Entry(1, raft.term, CONFIGURATION, encode_configuration(first)),))
+    raft.append(
+        (Entry(index=1, term=raft.term, kind=CONFIGURATION, data=encode_configuration(first)),)
+    )
     raft.election_deadline = raft.now
 
 

@@ -25,7 +25,15 @@ from wraft.core._consensus.membership.automatic import next_configuration, next_
 from wraft.core._consensus.progress import PeerProgress
 from wraft.core._consensus.quorum import majority_value
 from wraft.core._consensus.state import CatchUpRound, Leadership, PendingChange, RaftState
-from wraft.core._types import CONFIGURATION, LOCAL, MAX_METADATA_BYTES, Entry, NodeId, is_keeper
+from wraft.core._types import (
+    AUTOMATIC,
+    CONFIGURATION,
+    LOCAL,
+    MAX_METADATA_BYTES,
+    Entry,
+    NodeId,
+    is_keeper,
+)
 from wraft.core._wire.messages import (
     DONE,
     REFUSED,
@@ -127,8 +135,8 @@ def _advance_change(raft: RaftState, leadership: Leadership, change: PendingChan
     ready = {*configuration.voters, raft.node_id, *caught_up(raft, leadership)}
     behind = sorted(set(target.voters) - ready)
     if not behind:
-        silent = _missing_voters(raft, leadership, target)
-        if silent:
+        if missing := _missing_voters(raft, leadership, target):
+            silent = ", ".join(missing)
             reason = f"the new voters would have no majority: {silent} cannot be reached"
             _finish_change(raft, leadership, change, REFUSED, reason)
         else:
@@ -145,8 +153,8 @@ def _advance_change(raft: RaftState, leadership: Leadership, change: PendingChan
         append(raft, leadership, replace(target, change=name), change)
 
 
-def _missing_voters(raft: RaftState, leadership: Leadership, target: Configuration) -> str:
-    """Return the new voters that have gone silent, or "" if the rest are a majority.
+def _missing_voters(raft: RaftState, leadership: Leadership, target: Configuration) -> list[NodeId]:
+    """Return the new voters that have gone silent, or none if the rest are a majority.
 
     A recovering member counts as missing: if this leader failed, it could not vote.
     """
@@ -158,8 +166,8 @@ def _missing_voters(raft: RaftState, leadership: Leadership, target: Configurati
         return raft.now if member == raft.node_id else leadership.progress[member].last_heard
 
     if majority_value(target.voters, heard) > limit:
-        return ""
-    return ", ".join(member for member in target.voters if heard(member) <= limit)
+        return []
+    return [member for member in target.voters if heard(member) <= limit]
 
 
 # --- changes that the leader makes itself -------------------------------------------------------
@@ -178,7 +186,7 @@ def reconfigure(raft: RaftState, leadership: Leadership) -> None:
     if configuration.is_joint:
         append(raft, leadership, configuration.leave_joint())
         return
-    if leadership.change is not None and raft.code.can_apply:
+    if leadership.change is not None and raft.releases.can_apply:
         _advance_change(raft, leadership, leadership.change)
         if leadership.change is not None:
             return
@@ -226,14 +234,14 @@ def append(
     requested: PendingChange | None = None,
 ) -> None:
     """Append a configuration, recording who requested it. It takes effect immediately."""
-    by = via = ""
+    by = via = AUTOMATIC
     if requested is not None:
         by = requested.request.change.by
         via = raft.node_id if requested.origin == LOCAL else requested.origin
     index = raft.log.last_index + 1
     data = encode_configuration(replace(configuration, by=by, via=via))
     leadership.uncommitted_bytes += len(data)
-    raft.append((Entry(index, raft.term, CONFIGURATION, data),))
+    raft.append((Entry(index=index, term=raft.term, kind=CONFIGURATION, data=data),))
     update_progress(raft, leadership)
 
 

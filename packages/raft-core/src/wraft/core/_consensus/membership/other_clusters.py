@@ -21,7 +21,7 @@ from wraft.core._config import STABLE
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.extensions.releases import own_upgrade
 from wraft.core._consensus.state import RaftState
-from wraft.core._types import ANY_APP, DRAFT, NodeId, generation_of, is_keeper
+from wraft.core._types import ANY_APP, DRAFT, NO_SURVIVOR, NodeId, generation_of, is_keeper
 from wraft.core._wire.messages import NO_HEADER, Header
 from wraft.core.errors import WrongApp
 
@@ -31,9 +31,10 @@ def own_header(raft: RaftState) -> Header:
     configuration, generation = raft.configuration, generation_of(raft.term)
     cluster, survivor = configuration.cluster, configuration.survivor
     if not configuration.voters:
-        leader = raft.headers.get(raft.leader or "", NO_HEADER)
+        leader = NO_HEADER if raft.leader is None else raft.headers.get(raft.leader, NO_HEADER)
         known = leader.generation == generation
-        cluster, survivor = cluster or leader.cluster, leader.survivor if known else ""
+        cluster = cluster or leader.cluster
+        survivor = leader.survivor if known else NO_SURVIVOR
     elif configuration.generation != generation:
         survivor = raft.survivor
     priority = raft.config.voter_priority
@@ -41,14 +42,14 @@ def own_header(raft: RaftState) -> Header:
         cluster=cluster,
         generation=generation,
         survivor=survivor,
-        release=raft.code.release_number,
-        can_apply=raft.code.can_apply,
+        release=raft.releases.release_number,
+        can_apply=raft.releases.can_apply,
         voter_priority=STABLE if priority is None else priority,
         app=raft.app,
         upgrade=own_upgrade(raft),
         is_volatile=bool(raft.config.is_volatile),
         switch_immediately=raft.config.switch_immediately,
-        is_draft=raft.code.release == DRAFT,
+        is_draft=raft.releases.release == DRAFT,
     )
 
 
@@ -56,7 +57,7 @@ def are_separate(own: Header, other: Header) -> bool:
     """Whether the headers belong to different clusters."""
     if own.cluster != other.cluster:
         return bool(own.cluster and other.cluster)
-    survivors = {own.survivor, other.survivor} - {""}
+    survivors = {own.survivor, other.survivor} - {NO_SURVIVOR}
     return len(survivors) == 2 and own.generation == other.generation
 
 
@@ -97,7 +98,7 @@ def wrong_mode(what: str, *, is_draft: bool) -> WrongApp:
 
 
 def check_app(what: str, its: Header | Configuration, own: Header) -> None:
-    """Check that two headers name the same app, and agree on whether it is a draft.
+    """Check that a cluster or a peer has this member's app, and is a draft only if this one is.
 
     :raises WrongApp: a member with this header must not join `what`
     """

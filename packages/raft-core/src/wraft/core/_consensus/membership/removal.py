@@ -21,7 +21,7 @@ def notify_removed(raft: RaftState, peers: Iterable[NodeId]) -> None:
     The leader does this with every heartbeat, and any member does so in reply to a removed one.
     """
     for peer in sorted(peers):
-        raft.send((peer,), Removal(raft.commit_index, raft.term))
+        raft.send((peer,), Removal(index=raft.commit_index, term=raft.term))
 
 
 def on_removed_sender(raft: RaftState, sender: NodeId, message: Message) -> None:

@@ -121,7 +121,9 @@ class Updates(Actor):
         if self._profile.update_every and any(map(is_deep, writes)):
             number = PROGRAMS[-1].number  # Only the newest program can apply these writes.
         voters = [raft for raft in rafts if raft.node_id in newest.configuration.voters]
-        return next((raft.node_id for raft in voters if raft.code.release_number >= number), None)
+        return next(
+            (raft.node_id for raft in voters if raft.releases.release_number >= number), None
+        )
 
 
 _CLEAN_STOP = 0.02

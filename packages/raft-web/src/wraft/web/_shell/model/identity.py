@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 MAX_LISTED: Final = 200
 """The maximum number of people listed. Every membership change repeats the whole list."""
 
-MAX_NAME: Final = 24
+MAX_DISPLAY_NAME: Final = 24
 """The maximum length of a name, in characters."""
 
 COLOURS: Final = {
@@ -75,16 +75,16 @@ def css_colour(colour: int) -> str:
 
 
 def clean_name(text: str) -> str:
-    """Reduce a string to one line of at most `MAX_NAME` characters, none of them invisible.
+    """Reduce a string to one line of at most `MAX_DISPLAY_NAME` characters, none of them invisible.
 
     Some invisible characters would reverse the direction of the surrounding text.
     """
     visible = (
-        " " if each.isspace() else each
-        for each in text[: 10 * MAX_NAME]
-        if each.isspace() or each == _JOINER or unicodedata.category(each)[0] != "C"
+        " " if character.isspace() else character
+        for character in text[: 10 * MAX_DISPLAY_NAME]
+        if character.isspace() or character == _JOINER or unicodedata.category(character)[0] != "C"
     )
-    return " ".join("".join(visible).split())[:MAX_NAME].strip(f" {_JOINER}")
+    return " ".join("".join(visible).split())[:MAX_DISPLAY_NAME].strip(f" {_JOINER}")
 
 
 def initials(name: str) -> str:
@@ -96,9 +96,13 @@ def initials(name: str) -> str:
 def _first_grapheme(word: str) -> str:
     """Return a letter with its accents, or a whole emoji. A flag is two regional indicators."""
     end = 2 if "\U0001f1e6" <= word[0] <= "\U0001f1ff" else 1
-    for before, each in pairwise(word[end - 1 :]):
-        is_skin_tone = "\U0001f3fb" <= each <= "\U0001f3ff"
-        if not (is_skin_tone or _JOINER in (before, each) or unicodedata.category(each)[0] == "M"):
+    for before, character in pairwise(word[end - 1 :]):
+        is_skin_tone = "\U0001f3fb" <= character <= "\U0001f3ff"
+        if not (
+            is_skin_tone
+            or _JOINER in (before, character)
+            or unicodedata.category(character)[0] == "M"
+        ):
             break
         end += 1
     return word[:end]

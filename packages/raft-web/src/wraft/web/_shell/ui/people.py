@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from wraft.web import html as h
 from wraft.web._shell.model.identity import (
     COLOURS,
-    MAX_NAME,
+    MAX_DISPLAY_NAME,
     Profile,
     clean_name,
     css_colour,
@@ -106,7 +106,7 @@ class PeopleBar:
                 id="raft-name",
                 name="name",
                 value=profile.name,
-                maxlength=MAX_NAME,
+                maxlength=MAX_DISPLAY_NAME,
                 autocomplete="off",
                 enterkeyhint="done",
                 data_testid="own-name",

@@ -34,7 +34,7 @@ class BrokerSocket:
 
     One task does everything, so messages keep their order although encryption is asynchronous.
 
-    :param address: see `_signalling/addresses.py`
+    :param address: see `wraft/transport/common/introducer_addresses.py`
     :param on_closing: called with a task that ends when the connection is closed, after `close`
     """
 

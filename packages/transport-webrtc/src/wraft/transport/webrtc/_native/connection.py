@@ -51,7 +51,9 @@ class NativeConnection:
         self._closed = False
         self._loop = asyncio.get_running_loop()
         servers = select_ice_servers(ice_servers)
-        self._relay = next((it.urls for it in servers if str(it.urls).startswith("turn")), None)
+        self._relay = next(
+            (server.urls for server in servers if str(server.urls).startswith("turn")), None
+        )
         self._connection = RTCPeerConnection(RTCConfiguration(servers))
         self._channel = self._connection.createDataChannel(_LABEL, negotiated=True, id=0)
         self._channel.bufferedAmountLowThreshold = LOW_THRESHOLD
