@@ -12,6 +12,7 @@ PACKAGES = ("tzdata", "pytest", "pytest-timeout", "hypothesis", "click")
 LEFT_OUT = (
     "bottomless",  # Deeply nested values overflow the stack of JavaScript.
     "storage_use",  # slow
+    "mixed_clusters",  # Its thousand clusters would take longer than all other tests together.
     *("several_processes", "test_documented"),  # It has no processes,
     *("test_blocking", "node_closing"),  # and no threads.
 )
