@@ -74,9 +74,10 @@ async def for_each(items: Iterable[int], attack: Callable[[int], Awaitable[None]
 
 async def stall_viewers(attacker: Attacker, count: int, rooms: int) -> list[KeeperClient]:
     await attacker.store(rooms)
-    viewers = [await attacker.connect(number % rooms) for number in range(count)]
-    for viewer in viewers:
-        await viewer.watch()
+    viewers = []
+    for number in range(count):
+        viewers.append(await attacker.connect(number % rooms))
+        await viewers[-1].watch()  # now, because the server closes a connection that does not join
     for viewer in viewers:
         viewer.socket.transport.pause_reading()
         await viewer.send(frames.Fetch(0))

@@ -102,10 +102,11 @@ def test_the_front_page_links_to_every_app() -> None:
     other = App(Path("/apps/y"), "y", "y", "y:Y", "Y", "", ())
     read = Reader(front_page([APP, other], "static/aa/", {}))
     links = [found["href"] for tag, found in read.elements if tag == "a"]
-    assert links == ["x/", "y/", "check/", "licences.txt"]
+    assert links == ["x/", "x/#three-windows", "y/", "y/#three-windows", "check/", "licences.txt"]
     assert read.all("data-app") == []
 
 
 def test_the_front_page_opens_the_only_app() -> None:
     read = Reader(front_page([APP], "static/aa/", {}))
-    assert (read.all("src"), read.all("data-app")) == (["static/aa/only_app.js"], ["x/"])
+    assert read.all("src") == ["static/aa/only_app.js", "static/aa/front.mjs"]
+    assert read.all("data-app") == ["x/"]
