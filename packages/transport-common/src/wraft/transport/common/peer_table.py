@@ -26,11 +26,11 @@ from wraft.transport.common.settings import ConnectionSettings
 NEWER_RUNS = "a newer incarnation of the peer is running"
 """Why the connection to an older one ends."""
 
-PeeringT = TypeVar("PeeringT", bound=PeerSession)
+SessionT = TypeVar("SessionT", bound=PeerSession)
 
 
 @dataclass(eq=False, repr=False, kw_only=True)
-class PeerTable(Generic[PeeringT]):
+class PeerTable(Generic[SessionT]):
     """The connections of `member`. A subclass adds each one that it uses to `current`."""
 
     member: str
@@ -40,20 +40,20 @@ class PeerTable(Generic[PeeringT]):
     settings: ConnectionSettings
     connected: dict[str, PeerProtocol] = field(default_factory=dict)
     """The connections that are ready for messages."""
-    current: dict[str, PeeringT] = field(default_factory=dict)
+    current: dict[str, SessionT] = field(default_factory=dict)
     """The connections in use, including those that are still in their handshake."""
 
     def stats(self) -> dict[str, PeerStats]:
         """Return statistics about all connections in use."""
         return {peer: _stats_of(session.protocol) for peer, session in sorted(self.current.items())}
 
-    def drop(self, session: PeeringT, reason: LossReason, detail: str) -> None:
+    def drop(self, session: SessionT, reason: LossReason, detail: str) -> None:
         """Close a connection in use, and report that it ended."""
         session.protocol.close(f"{reason}: {detail}")
         session.connection.close()
         self._remove(session, reason, detail)
 
-    def drop_older(self, session: PeeringT) -> None:
+    def drop_older(self, session: SessionT) -> None:
         """Close a connection in use to an older incarnation of the peer, which is told why."""
         self._supersede(session)
         self._remove(session, LossReason.RESTARTED, NEWER_RUNS)
@@ -102,7 +102,7 @@ class PeerTable(Generic[PeeringT]):
         if session is not None and session.protocol is protocol:
             self.drop(session, reason, detail)
 
-    def _remove(self, session: PeeringT, reason: LossReason, detail: str) -> None:
+    def _remove(self, session: SessionT, reason: LossReason, detail: str) -> None:
         peer = session.protocol.peer
         del self.current[peer]
         if self.connected.pop(peer, None) is None:
@@ -111,7 +111,7 @@ class PeerTable(Generic[PeeringT]):
         self.callbacks.emit(PeerLost(peer, reason, detail))
         self.callbacks.peers_changed(frozenset(self.connected))
 
-    def _supersede(self, older: PeeringT) -> None:
+    def _supersede(self, older: SessionT) -> None:
         """Tell an older incarnation of a peer that a newer one runs, and close its connection."""
         peer = older.protocol.peer
 
