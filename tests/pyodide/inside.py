@@ -14,7 +14,7 @@ LEFT_OUT = (
     "storage_use",  # slow
     "mixed_clusters",  # Its thousand clusters would take longer than all other tests together.
     *("several_processes", "test_documented"),  # It has no processes,
-    *("test_blocking", "node_closing"),  # and no threads.
+    *("test_blocking", "node_closing", "thread"),  # and no threads.
 )
 """Parts of the names of tests."""
 
