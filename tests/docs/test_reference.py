@@ -33,7 +33,9 @@ def documented(package: str) -> set[str]:
         name
         for section in sections
         if section.partition("\n")[0] == package
-        for name in re.findall(r"^\.\. (?:auto\w+|class|data):: (\w+)(?:\(.*\))?$", section, re.MULTILINE)
+        for name in re.findall(
+            r"^\.\. (?:auto\w+|class|data):: (\w+)(?:\(.*\))?$", section, re.MULTILINE
+        )
     }
 
 

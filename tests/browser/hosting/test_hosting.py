@@ -6,6 +6,8 @@ import re
 import subprocess
 import sys
 from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -28,17 +30,24 @@ CACHED = """async () => {
 DELETE_CACHES = "caches.keys().then((names) => Promise.all(names.map((n) => caches.delete(n))))"
 
 
-@pytest.fixture(scope="module")
-def server(served: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[int]:
-    """The port of `wraft web serve` with a keeper, for a site whose settings nobody has edited."""
-    options = ("--port", "0", "--keep", str(tmp_path_factory.mktemp("keeper")))
-    command = [sys.executable, "-m", "wraft", "web", "serve", str(served.folder), *options]
+@contextmanager
+def web_serve(site: Site, keep: Path, *more: str) -> Iterator[int]:
+    """Run `wraft web serve` with a keeper, and yield its port."""
+    options = ("--port", "0", "--keep", str(keep), *more)
+    command = [sys.executable, "-m", "wraft", "web", "serve", str(site.folder), *options]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
         try:
             assert process.stdout is not None
             yield int(re.findall(r"on port (\d+)", process.stdout.readline())[0])
         finally:
             process.kill()
+
+
+@pytest.fixture(scope="module")
+def server(served: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[int]:
+    """The port of a server whose site's settings nobody has edited."""
+    with web_serve(served, tmp_path_factory.mktemp("keeper")) as port:
+        yield port
 
 
 @pytest.fixture
@@ -243,12 +252,16 @@ def test_the_introducer_and_the_keeper_work_under_a_sub_path(
 
 @pytest.mark.both
 def test_a_page_works_with_the_policy_of_the_guide(
-    browser_with_workers: BrowserContext, served: Site, server: int
+    browser_with_workers: BrowserContext, served: Site, tmp_path: Path
 ) -> None:
     guide = (ROOT / "docs/how_to/host_a_page.md").read_text(encoding="utf-8")
     (header,) = re.findall(r"^Content-Security-Policy: .*", guide, re.MULTILINE)
     html = (served.folder / "todo/index.html").read_text(encoding="utf-8")
-    with serve(served.folder) as site, proxy_to(int(site.hosts[0].partition(":")[2])) as proxy:
+    with (
+        serve(served.folder) as site,
+        proxy_to(int(site.hosts[0].partition(":")[2])) as proxy,
+        web_serve(served, tmp_path, "--origin", proxy.origin()) as server,
+    ):
         # As in a site for the internet, a worker makes the snapshot.
         site.add("/todo/", html.replace('"has_snapshot": true', '"has_snapshot": false'))
         site.settings(keepers=[f"ws://{{hostname}}:{server}/keeper/v1"])

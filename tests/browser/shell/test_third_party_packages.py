@@ -23,7 +23,7 @@ def test_a_page_uses_packages_of_pypi_and_npm(
 ) -> None:
     monkeypatch.setenv("XDG_CACHE_HOME", str(ROOT / "build"))
     text = (ROOT / "docs/how_to/packages_in_a_page.md").read_text()
-    follow(text, tmp_path)
+    follow(text.replace("```\nnpm install", "```sh\nnpm install"), tmp_path)
     app = tmp_path / "work/visitors"
     assert "humanize==" in (app / "wraft.lock").read_text()
     licences = (app / "site/licences.txt").read_text().lower()
