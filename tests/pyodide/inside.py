@@ -12,7 +12,7 @@ PACKAGES = ("tzdata", "pytest", "pytest-timeout", "hypothesis", "click")
 LEFT_OUT = (
     "bottomless",  # Deeply nested values overflow the stack of JavaScript.
     "storage_use",  # slow
-    "mixed_clusters",  # Its thousand clusters would take longer than all other tests together.
+    "mixed_clusters",  # Its thousand clusters take longer than all other tests.
     *("several_processes", "test_documented"),  # It has no processes,
     *("test_blocking", "node_closing", "thread"),  # and no threads.
 )
