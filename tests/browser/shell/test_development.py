@@ -310,6 +310,8 @@ def test_mistakes_of_the_state_are_shown_immediately(context: BrowserContext, ap
     expect(alert).to_contain_text("src/groceries/state.py, line 28")
 
     app.edit("state.py", '" ".join(set(text.split()))', 'text + str(__import__("time").time())')
+    expect(alert).to_be_hidden()  # The page has reloaded, from a snapshot.
+    add(page, "tea")
     expect(error(page, "src/groceries/state.py, line 28 reads the clock")).to_be_visible()
 
     app.edit("state.py", ' + str(__import__("time").time())', "")

@@ -36,10 +36,13 @@ NOTE_THE_VIEW = """new MutationObserver(() => { window.shownAt ??= performance.n
 ASKED_FOR_EARLIER = """performance.getEntries()
     .filter((entry) => "encodedBodySize" in entry && entry.startTime < shownAt)
     .reduce((sum, entry) => sum + entry.encodedBodySize, 0)"""
-IPHONE = "Mozilla/5.0 (iPhone; CPU iPhone OS 17_5 like Mac OS X) Mobile/15E148 Safari/604.1"
-IPAD = """Object.defineProperties(navigator, {
-    platform: { value: "MacIntel" }, maxTouchPoints: { value: 5 } });"""
-"""An iPad claims to be a Mac. Only a page can tell, not the worker that makes the snapshot."""
+WITHOUT_WASM_GC = """
+WebAssembly.Module = new Proxy(WebAssembly.Module, { construct(Module, [bytes]) {
+    const text = new TextDecoder().decode(bytes);
+    if (text.includes("trampoline_call")) throw new WebAssembly.CompileError();
+    return new Module(bytes);
+} });"""
+"""Older iOS cannot compile Pyodide's trampoline. The worker that makes the snapshot still can."""
 COUNT_DETOURS = """window.detours = 0;
 const { get } = WebAssembly.Table.prototype;
 WebAssembly.Table.prototype.get = function (index) { detours++; return get.call(this, index); };"""
@@ -128,18 +131,16 @@ def test_a_first_visit_loads_5_mb_and_the_next_starts_from_a_snapshot_without_a_
     assert from_snapshot(page), "a damaged snapshot is made again"
 
 
-@pytest.mark.parametrize("device", ["iPhone", "iPad"])
 def test_pyodides_path_for_ios_starts_and_restarts_from_a_snapshot(
-    browser_type: BrowserType, browser_type_launch_args: dict[str, Any], folder: Path, device: str
+    browser_type: BrowserType, browser_type_launch_args: dict[str, Any], folder: Path
 ) -> None:
     errors: list[str] = []
-    options = {**browser_type_launch_args, "user_agent": IPHONE if device == "iPhone" else None}
     with (
         host(folder) as (address, _),
-        browser_type.launch_persistent_context("", **options) as context,
+        browser_type.launch_persistent_context("", **browser_type_launch_args) as context,
     ):
         context.set_default_timeout(TIMEOUT)
-        context.add_init_script(COUNT_DETOURS + (IPAD if device == "iPad" else ""))
+        context.add_init_script(COUNT_DETOURS + WITHOUT_WASM_GC)
         page = use_todo(context, address, errors)
         assert page.evaluate("detours") > 100_000
         page.reload(wait_until="commit")
