@@ -37,6 +37,7 @@ def simplify(text: str) -> str:
 
 
 def _simplifying(directive: type) -> type:
+    # mypy cannot check a base class that is a variable.
     class Simplifying(directive):  # type: ignore[misc]
         def get_signatures(self) -> Sequence[str]:
             if "type" in self.options:

@@ -278,6 +278,7 @@ def write_file(
     path: Path, failure: type[Exception], *, replace: bool = False
 ) -> Iterator[BinaryIO]:
     """Write a private file atomically and durably, or raise `failure`."""
+    # Not at the top, so that clients start without SQLite.
     from wraft.storage.sqlite.integrity import sync_directory  # noqa: PLC0415
 
     draft = path.parent / f".wraft-{os.urandom(8).hex()}"

@@ -640,7 +640,7 @@ def connector(
     """
     # The transport is slow to import, and is not needed to reach a local member.
     from wraft.transport.common import ConnectionSettings  # noqa: PLC0415  see above
-    from wraft.transport.tcp.client import TcpClient  # noqa: PLC0415
+    from wraft.transport.tcp.client import TcpClient  # noqa: PLC0415  slow to import
 
     # After a failover, all pending commands are resent in one burst.
     settings = ConnectionSettings(send_limit=16 * 2**20)

@@ -108,7 +108,7 @@ class Tokens:
         :raises InvalidConfig: an argument is invalid, or `rights` grants nothing
         :raises OperationRefused: the tokens would exceed 64 KiB in total (about 400 tokens)
         """
-        from wraft.transport.tcp.client import verifier_of  # noqa: PLC0415
+        from wraft.transport.tcp.client import verifier_of  # noqa: PLC0415  slow to import
 
         _check(rights, name, expires)
         text, end = new_token(), monotonic() + _limit(timeout)
