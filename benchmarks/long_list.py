@@ -35,7 +35,7 @@ OPEN = "until(() => document.querySelector('[data-raft=running] .todo-list li'),
 # These search only the end of the list, because a search of all rows would count as its cost.
 SCROLL = "document.querySelector('.main').nextSibling.scrollIntoView()"
 ADD = """(since) => {
-  const [list, field] = [".todo-list", ".new-todo"].map((one) => document.querySelector(one));
+  const [list, field] = [".todo-list", ".new-todo"].map((name) => document.querySelector(name));
   const last = () => list.lastChild.lastChild.closest("li");
   const row = last();
   since ??= performance.now();

@@ -133,7 +133,7 @@ Replies == {[term |-> node[k].term, log |-> node[k].log, commit |-> node[k].comm
            \cup UNION {{[term |-> t, log |-> Upto(led[t].log, p), commit |-> Min(p, c)] :
                          p \in 1..Len(led[t].log), c \in {0, led[t].commit}} : t \in 1..MaxTerm}
 
-(* keepers.is_unnamed: a server that the configuration does not name claims that i is committed. *)
+(* keepers.is_untrusted: a server that the configuration does not name claims that i is committed. *)
 Impostor(m, i) ==
   /\ ~Has("named") /\ node[m].role # "leader" /\ i \in (node[m].commit + 1)..Len(node[m].log)
   /\ node' = [node EXCEPT ![m].commit = i]

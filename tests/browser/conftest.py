@@ -195,7 +195,7 @@ def make_world(context: BrowserContext, site: Site, tmp_path: Path) -> Iterator[
         def make(
             count: int = 1, app: str = "todo", *, default_kind: bool = False, **settings: object
         ) -> World:
-            """:param default_kind: let the app choose, instead of making all new lists kept"""
+            """Open windows. With `default_kind`, the app chooses whether a new list is kept."""
             keepers = [Keeper(tmp_path / str(number)) for number in range(count)]
             for keeper in keepers:
                 stack.callback(keeper.process.kill)

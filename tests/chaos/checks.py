@@ -75,7 +75,7 @@ class Results(msgspec.Struct, frozen=True):
 
     @property
     def passed(self) -> bool:
-        return all(each.passed for each in self.checks)
+        return all(check.passed for check in self.checks)
 
 
 def check_run(

@@ -32,7 +32,7 @@ for path in sorted(root.rglob("*.py")):
     try:
         importlib.import_module(".".join((name, *parts)))
     except ModuleNotFoundError as error:
-        if not any(f"{error.name}.".startswith(f"{one}.") for one in optional):
+        if not any(f"{error.name}.".startswith(f"{package}.") for package in optional):
             raise
 print(root)
 """

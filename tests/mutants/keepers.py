@@ -8,7 +8,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a member believes any server that claims to be a keeper",
         "test_no_reply_of_an_unnamed_keeper_changes_a_member",
         "core/_consensus/fetching.py",
-        "if keepers.is_unnamed(raft, keeper):",
+        "if keepers.is_untrusted(raft, keeper):",
         "if False:",
     ),
     Mutant(

@@ -23,7 +23,9 @@ def new_disk() -> dict[str, Any]:
 
 
 class Bot:
-    """:param on_saved: called with each text whose addition has been acknowledged
+    """A headless member that adds items to the list.
+
+    :param on_saved: called with each text whose addition has been acknowledged
     :param disk: from `new_disk`, or empty for a bot that stores nothing
     :param is_released: otherwise the bot may refuse to start, which protects its disk
     """

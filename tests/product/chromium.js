@@ -90,12 +90,14 @@
   window.elements = elements;
   window.describe = (node) => {
     if (node.nodeType !== Node.ELEMENT_NODE) return node.textContent;
-    const attributes = Object.fromEntries([...node.attributes].map((one) => [one.name, one.value]));
+    const attributes = Object.fromEntries(
+      [...node.attributes].map((attribute) => [attribute.name, attribute.value]),
+    );
     if (node.matches("input")) {
       Object.assign(attributes, { value: node.value, disabled: node.disabled });
     }
     const shown = [...node.childNodes].filter(
-      (one) => !one.matches?.("[hidden], script, noscript"),
+      (child) => !child.matches?.("[hidden], script, noscript"),
     );
     return [node.localName, attributes, shown.map(window.describe), elements.push(node) - 1];
   };

@@ -69,7 +69,7 @@ _MIGRATE_FAILS = "cannot read the saved data"
 
 
 class Story:
-    """:param keeper: the folder of the world's keeper"""
+    """One run of a plan in a world, whose keeper stores its data in the folder `keeper`."""
 
     def __init__(self, plan: Plan, world: World, keeper: Path) -> None:
         self.world = world
@@ -101,7 +101,10 @@ class Story:
         self._bot_disks = defaultdict[str, dict[str, Any]](new_disk)
 
     async def run(self) -> None:
-        """:raises BrokenPromise: the product has a bug"""
+        """Carry out the plan.
+
+        :raises BrokenPromise: the product has a bug
+        """
         await self.world.server.start()
         creator = self.people["A"]
         creator.may_own = True

@@ -113,7 +113,7 @@ class Server(Protocol):
     """The introducer and the keeper. `start` and `stop` are idempotent."""
 
     async def start(self, *, full: bool = False) -> None:
-        """:param full: with a quota that is already used up"""
+        """Start the server. If `full`, its quota is already used up."""
 
     async def stop(self) -> None: ...
 

@@ -63,7 +63,7 @@ def latencies(seed: int, fault: Fault, *, thrifty: bool) -> Iterator[float]:
     while cluster.now < first_heartbeat + 10 * THRIFTY_DELAY:
         write(world, leader)
     raft = raft_of(cluster, leader)
-    fast = leadership_of(raft).thrifty
+    fast = leadership_of(raft).fast_quorum
     assert (fast is not None) is thrifty
     selected = raft.configuration.all_voters if fast is None else fast.members
     assert selected is not None

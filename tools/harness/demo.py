@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
+from urllib.parse import urlsplit
 
 from playwright.sync_api import Locator, Page, expect
 
@@ -19,6 +20,10 @@ class Server(NamedTuple):
     url: str
     process: subprocess.Popen[str]
 
+    @property
+    def port(self) -> int:
+        return urlsplit(self.url).port or 80
+
     def stop(self) -> None:
         """Stop it, and wait until it has exited. Idempotent."""
         self.process.terminate()
@@ -26,12 +31,14 @@ class Server(NamedTuple):
 
 
 @contextmanager
-def serve(site: Path, port: int = 0) -> Iterator[Server]:
+def serve(site: Path, port: int = 0, options: Sequence[str] = ()) -> Iterator[Server]:
     """Serve a site with an introducer and a keeper, by default on a free port."""
     command = [sys.executable, "-u", "-m", "wraft", "web", "serve", str(site), f"--port={port}"]
     with (
         TemporaryDirectory() as kept,
-        subprocess.Popen([*command, "--keep", kept], stdout=subprocess.PIPE, text=True) as process,
+        subprocess.Popen(
+            [*command, *options, "--keep", kept], stdout=subprocess.PIPE, text=True
+        ) as process,
     ):
         try:
             lines = map(str.strip, process.stdout or ())

@@ -167,11 +167,11 @@ function later(message) {
 }
 function sendHeld() {
   if (held.length === 0) return;
-  const all = new Uint8Array(held.reduce((sum, each) => sum + each.length, 0));
+  const all = new Uint8Array(held.reduce((sum, part) => sum + part.length, 0));
   let offset = 0;
-  for (const each of held) {
-    all.set(each, offset);
-    offset += each.length;
+  for (const part of held) {
+    all.set(part, offset);
+    offset += part.length;
   }
   held = [];
   peers[1].channel.send(all);

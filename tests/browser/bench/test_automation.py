@@ -45,7 +45,7 @@ def test_a_result_matches_the_state_and_names_the_browser(page: Page) -> None:
     assert result["environment"]["browser"] == page.evaluate("navigator.userAgent")
     assert result["environment"]["durability"] == "browser"
     assert {"wraft-bench", "wraft-core", "msgspec"} <= result["environment"]["versions"].keys()
-    fetched = page.evaluate("performance.getEntriesByType('resource').map((one) => one.name)")
+    fetched = page.evaluate("performance.getEntriesByType('resource').map((e) => e.name)")
     assert [url for url in fetched if url.endswith(".zip")] == [], "the build left out a module"
 
 

@@ -3,13 +3,8 @@
 from __future__ import annotations
 
 import re
-import subprocess
-import sys
 from collections.abc import Iterator
-from contextlib import contextmanager
-from pathlib import Path
 from typing import Any
-from urllib.parse import urlsplit
 
 import pytest
 from playwright.sync_api import BrowserContext, expect
@@ -30,24 +25,11 @@ CACHED = """async () => {
 DELETE_CACHES = "caches.keys().then((names) => Promise.all(names.map((n) => caches.delete(n))))"
 
 
-@contextmanager
-def web_serve(site: Site, keep: Path, *more: str) -> Iterator[int]:
-    """Run `wraft web serve` with a keeper, and yield its port."""
-    options = ("--port", "0", "--keep", str(keep), *more)
-    command = [sys.executable, "-m", "wraft", "web", "serve", str(site.folder), *options]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
-        try:
-            assert process.stdout is not None
-            yield int(re.findall(r"on port (\d+)", process.stdout.readline())[0])
-        finally:
-            process.kill()
-
-
 @pytest.fixture(scope="module")
-def server(served: Site, tmp_path_factory: pytest.TempPathFactory) -> Iterator[int]:
+def server(served: Site) -> Iterator[int]:
     """The port of a server whose site's settings nobody has edited."""
-    with web_serve(served, tmp_path_factory.mktemp("keeper")) as port:
-        yield port
+    with demo.serve(served.folder) as server:
+        yield server.port
 
 
 @pytest.fixture
@@ -121,7 +103,7 @@ def test_an_invite_link_that_is_opened_after_the_session_has_expired_survives_th
 def test_the_demos_front_page_leads_through_an_expired_login(
     browser_with_workers: BrowserContext,
 ) -> None:
-    with demo.serve(build_demo()) as server, proxy_to(urlsplit(server.url).port or 0) as proxy:
+    with demo.serve(build_demo()) as server, proxy_to(server.port) as proxy:
         page = browser_with_workers.new_page()
         page.goto(f"{proxy.origin()}/todo/")
         page.wait_for_function("navigator.serviceWorker.controller")
@@ -252,7 +234,7 @@ def test_the_introducer_and_the_keeper_work_under_a_sub_path(
 
 @pytest.mark.both
 def test_a_page_works_with_the_policy_of_the_guide(
-    browser_with_workers: BrowserContext, served: Site, tmp_path: Path
+    browser_with_workers: BrowserContext, served: Site
 ) -> None:
     guide = (ROOT / "docs/how_to/host_a_page.md").read_text(encoding="utf-8")
     (header,) = re.findall(r"^Content-Security-Policy: .*", guide, re.MULTILINE)
@@ -260,11 +242,11 @@ def test_a_page_works_with_the_policy_of_the_guide(
     with (
         serve(served.folder) as site,
         proxy_to(int(site.hosts[0].partition(":")[2])) as proxy,
-        web_serve(served, tmp_path, "--origin", proxy.origin()) as server,
+        demo.serve(served.folder, options=("--origin", proxy.origin())) as server,
     ):
         # As in a site for the internet, a worker makes the snapshot.
         site.add("/todo/", html.replace('"has_snapshot": true', '"has_snapshot": false'))
-        site.settings(keepers=[f"ws://{{hostname}}:{server}/keeper/v1"])
+        site.settings(keepers=[f"ws://{{hostname}}:{server.port}/keeper/v1"])
         proxy.header = header
         window = first_visit(browser_with_workers, proxy.origin())
         page, link = window.page, window.page.url

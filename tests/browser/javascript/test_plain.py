@@ -93,7 +93,7 @@ def test_commands_are_shown_immediately_and_return_results_or_refusals(window: W
         window,
         """const result = room.do.take({ seat: "A" });
         const { state, changes, me } = room.get();
-        const early = [state.taken.A === me.id, changes.map((one) => [one.command, one.args])];
+        const early = [state.taken.A === me.id, changes.map((c) => [c.command, c.args])];
         const refusal = room.do.take({ seat: "A" }).catch((error) => [error.name, error.message]);
         return [...early, await result, await refusal, room.get().changes];""",
     ) == [True, [["take", {"seat": "A"}]], 1, ["Refused", "Seat A is taken."], []]

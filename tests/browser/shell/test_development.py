@@ -112,9 +112,9 @@ def test_three_windows_follow_the_code_and_keep_their_data(
     expect(last.get_by_role("listitem").filter(has_text="milk")).to_be_visible()
 
     app.edit("page.py", 'h1("Groceries"', 'h1("What we need"')
-    for one in (first, last):
-        expect(one.get_by_role("heading", name="What we need")).to_be_visible()
-        expect(one.get_by_role("listitem").filter(has_text="milk")).to_be_visible()
+    for app_window in (first, last):
+        expect(app_window.get_by_role("heading", name="What we need")).to_be_visible()
+        expect(app_window.get_by_role("listitem").filter(has_text="milk")).to_be_visible()
 
     app.edit("page.py", "def view(", "def view")
     alert = error(first, "SyntaxError")
@@ -239,10 +239,10 @@ def test_a_start_with_empty_data_reaches_a_window_that_is_reloading(
     held[0].fallback()
 
     expect(link).not_to_have_attribute("href", old_link)
-    for one in (first, last):
-        expect(one.locator("html")).to_have_attribute("data-raft", "running")
-        expect(error(one, "stored data does not fit")).to_be_hidden()
-        stored = one.locator("html").evaluate(STORED_NAMES)
+    for app_window in (first, last):
+        expect(app_window.locator("html")).to_have_attribute("data-raft", "running")
+        expect(error(app_window, "stored data does not fit")).to_be_hidden()
+        stored = app_window.locator("html").evaluate(STORED_NAMES)
         assert old_link.partition("#")[2] not in stored
 
 
@@ -291,13 +291,13 @@ def test_the_apps_of_the_tutorial_work(context: BrowserContext, app: App) -> Non
 
     save(cards, "cards")
     first.get_by_role("button", name="Start with empty data").click()
-    for one in (first, last):
-        one.get_by_role("button", name="Sit down").click()
-        one.get_by_test_id("cancel-person").click()
+    for app_window in (first, last):
+        app_window.get_by_role("button", name="Sit down").click()
+        app_window.get_by_test_id("cancel-person").click()
     expect(first.get_by_text("Points: 0")).to_have_count(2)
     first.get_by_role("button", name="Deal").click()
-    for one in (first, last):
-        one.get_by_role("button", name=re.compile(r"^\d+$")).first.click()
+    for app_window in (first, last):
+        app_window.get_by_role("button", name=re.compile(r"^\d+$")).first.click()
     expect(window(page, 1).get_by_text("Points: 1")).to_have_count(1)
 
 

@@ -37,7 +37,7 @@ import wraft.web._shell.hosts.app_host
 
 def imports(name):
     code = sys.modules[name].__loader__.get_code(name)
-    return {one.argval for one in dis.get_instructions(code) if one.opname == "IMPORT_NAME"}
+    return {op.argval for op in dis.get_instructions(code) if op.opname == "IMPORT_NAME"}
 
 late = {name: imports(name) for name in sys.modules if name[:6] == "wraft." and name not in ahead}
 found = {"js", "pyodide.code", "pyodide.ffi", "pyodide.ffi.wrappers", "pyodide.webloop"}

@@ -51,7 +51,7 @@ RANDOM_TRANSLATED_VIEWS = """async (script) => {
             shows[0](json);
             const html = translated.innerHTML.replace(/<.?font>|[«»]/g, "");
             if (html !== plain.innerHTML) return `${round}: ${html} is not ${plain.innerHTML}`;
-            if (!before.every((one) => one.isConnected)) return `${round}: a translation was lost`;
+            if (!before.every((n) => n.isConnected)) return `${round}: a translation was lost`;
         }
     } finally {
         translator.disconnect();

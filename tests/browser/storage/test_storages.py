@@ -43,7 +43,7 @@ await clear(this_browser(), APP, CLUSTER_NAME)
 CLUSTERS = """
 from wraft.storage.indexeddb._stored_clusters import _databases
 databases = await _databases(this_browser(), f"raft/{APP}/")
-json.dumps({one.cluster_name: one.member for one in databases if one.purpose == "journal"})
+json.dumps({db.cluster_name: db.member for db in databases if db.purpose == "journal"})
 """
 TWO_JOURNALS = """
 name = secrets.token_hex(8)

@@ -12,7 +12,7 @@ IDS = [str(number) for number in range(160)]
 COUNT_CHANGES = """() => {
   window.changes = 0;
   const options = { childList: true, subtree: true };
-  const count = (records) => (changes += records.filter((one) => !one.target.closest("li")).length);
+  const count = (records) => (changes += records.filter((r) => !r.target.closest("li")).length);
   new MutationObserver(count).observe(document.querySelector(".todo-list"), options);
 }"""
 

@@ -119,7 +119,7 @@ def test_a_frozen_page_loses_no_peer_when_it_continues(
 
 # Chromium allows a page 500 connections, and counts those that Python has not freed. Python frees
 # objects that refer to each other much later.
-CONNECTIONS = "[type(each).__name__ for each in gc.get_objects()].count('BrowserConnection')"
+CONNECTIONS = "[type(obj).__name__ for obj in gc.get_objects()].count('BrowserConnection')"
 
 
 def test_closed_connections_are_freed_immediately(

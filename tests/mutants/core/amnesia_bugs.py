@@ -162,8 +162,8 @@ AMNESIA_BUGS = (
     Bug(
         "a configuration change is not a synced record",
         "_next_write",
-        "pending.hard_state or raft.configuration_index != pending.configuration_index",
-        "pending.hard_state",
+        "pending.hard_state_changed or raft.configuration_index != pending.configuration_index",
+        "pending.hard_state_changed",
         (),
         "amnesia",
     ),

@@ -34,7 +34,7 @@ CLIENT_BUGS = (
     Bug(
         "a learner confirms a read",
         "acknowledged_round",
-        "quorum_reached(raft, leadership, leadership.read_round, _READ_ROUND)",
+        "quorum_progress(raft, leadership, leadership.read_round, _READ_ROUND)",
         "max(map(_READ_ROUND, leadership.progress.values()), default=leadership.read_round)",
         READS,
         "five-voters",
@@ -69,7 +69,8 @@ CLIENT_BUGS = (
         "a deposed leader confirms waiting reads",
         "become_follower",
         "proposers = ",
-        "self.confirmed_reads += [read[1::2] for read in self.leadership.waiting_reads]\n"
+        "self.confirmed_reads += [(read.read_index, read.request) "
+        "for read in self.leadership.waiting_reads]\n"
         "        proposers = ",
         READS,
         "stale-leaders",

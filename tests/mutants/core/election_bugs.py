@@ -6,8 +6,8 @@ ELECTION_BUGS = (
     Bug(
         "a voter grants its vote without comparing logs",
         "on_request_vote",
-        "newer = raft.log.is_up_to_date(message.last_log_index, message.last_log_term)",
-        "newer = True",
+        "is_up_to_date = raft.log.is_up_to_date(message.last_log_index, message.last_log_term)",
+        "is_up_to_date = True",
         COMMITTED,
     ),
     Bug(
@@ -21,14 +21,14 @@ ELECTION_BUGS = (
     Bug(
         "a voter votes twice in one term",
         "on_request_vote",
-        "granted = newer and free",
-        "granted = newer",
+        "granted = is_up_to_date and free",
+        "granted = is_up_to_date",
         VOTES,
     ),
     Bug(
         "a vote is not written to the journal",
         "vote_for",
-        "self.pending_writes.hard_state = True",
+        "self.pending_writes.hard_state_changed = True",
         "pass",
         ("durable before send", "progress", *VOTES),
     ),

@@ -117,7 +117,7 @@ KEEPER_BUGS = (
     ),
     Bug(
         "a leader counts itself beside the keepers",
-        "quorum_reached",
+        "quorum_progress",
         "return quorum_value(raft.configuration, reached.__getitem__)",
         "return majority_value(reached, reached.__getitem__) if len(reached) > 2 else"
         " max(reached.values())",

@@ -16,7 +16,7 @@ MEMBERSHIP_BUGS = (
     Bug(
         "a truncated configuration stays in force",
         "truncate_configurations",
-        "while self.configurations[-1][0] >= index:",
+        "while self.configuration_index >= index:",
         "while False:",
         VOTES + COMMITTED,
         "churn",
@@ -40,12 +40,12 @@ MEMBERSHIP_BUGS = (
     ),
     Bug(
         "a leader counts learners in its quorum",
-        "quorum_reached",
+        "quorum_progress",
         "    reached = {",
         "    if (now := raft.configuration).learners:\n"
         "        counted = now.of(now.voters + now.learners, (), now.outgoing)\n"
         "        return quorum_value(counted, "
-        "lambda one: of(progress[one]) if one in progress else own)\n"
+        "lambda peer: value_of(progress[peer]) if peer in progress else own)\n"
         "    reached = {",
         ("quorums",),
         "churn",

@@ -21,7 +21,7 @@ REPLICATION_BUGS = (
     Bug(
         "an early reply names a term that is not durable",
         "replies_early",
-        "pending.hard_state or pending.writes_hard_state",
+        "pending.hard_state_changed or pending.hard_state_in_flight",
         "False",
         ("durable before send",),
         "slow-storage",

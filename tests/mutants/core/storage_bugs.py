@@ -30,8 +30,8 @@ STORAGE_BUGS = (
     Bug(
         "a truncated entry still counts as durable",
         "truncate",
-        "min(last, index - 1)",
-        "last",
+        "min(write.last_index, index - 1)",
+        "write.last_index",
         ("monotonic term and commit", "state machine safety", *COMMITTED),
         "slow-storage",
     ),
@@ -54,8 +54,8 @@ STORAGE_BUGS = (
     Bug(
         "a snapshot has a configuration that is too new",
         "on_snapshot_taken",
-        "place for place in reversed(raft.configurations) if place[0] <= item.index",
-        "place for place in reversed(raft.configurations)",
+        "in reversed(raft.configurations) if index <= item.index",
+        "in reversed(raft.configurations)",
         ("state machine safety", "progress", *VOTES, *COMMITTED),
         "churn",
     ),
@@ -117,7 +117,7 @@ STORAGE_BUGS = (
     Bug(
         "one completed write makes all later ones count as durable",
         "finish",
-        "while writes and writes[0][0] <= write_id:",
+        "while writes and writes[0].id <= write_id:",
         "while writes:",
         ("durable before send", "state machine safety", *COMMITTED),
         "slow-storage",

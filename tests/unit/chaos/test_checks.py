@@ -39,7 +39,7 @@ def failed(
     entries: list[Entry], ends: list[FinalState], samples: list[Sample] | None = None
 ) -> dict[int, CheckResult]:
     checks = check_run(entries, samples or [], ends).checks
-    return {number: each for number, each in enumerate(checks) if not each.passed}
+    return {number: check for number, check in enumerate(checks) if not check.passed}
 
 
 def test_a_stale_read_is_not_linearizable() -> None:

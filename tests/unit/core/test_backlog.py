@@ -141,6 +141,37 @@ def test_a_slow_command_among_fast_ones_delays_a_heartbeat_by_only_one_of_its_ru
     assert longest <= rig.config.heartbeat_interval + slow + 0.001
 
 
+class SlowToSave(Struct):
+    @command
+    def work(self, seconds: float, padding: bytes) -> None:
+        time.sleep(seconds)
+
+    def snapshot(self) -> bytes:
+        time.sleep(0.6)
+        return b""
+
+    def restore(self, data: bytes) -> None:
+        pass
+
+
+def test_a_heartbeat_goes_out_between_a_slow_save_for_rollbacks_and_a_slow_command(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(time, "sleep", lambda _: None)
+    state: Any = SlowToSave()
+    rig = Rig("abc", state=state).lead()
+    sent_at = [rig.now]
+    rig.on_send = lambda: sent_at.append(rig.now)
+    monkeypatch.setattr(time, "sleep", lambda seconds: setattr(rig, "now", rig.now + seconds))
+    # The redo log saves the state instead of keeping a command as large as the first.
+    commands = encode(SlowToSave.work(0.0, bytes(100_000))), encode(SlowToSave.work(0.6, b""))
+    batch = encode_session_commands(SessionCommands("client", 1, 0, commands))
+    rig.deliver("c", Forward((ForwardedProposal(1, batch),)))
+    rig.accept()
+    assert rig.now >= sent_at[0] + 1.2
+    assert max(later - earlier for earlier, later in pairwise([*sent_at, rig.now])) < 0.7
+
+
 @pytest.mark.parametrize("part", ["snapshot", "checkpoint"])
 def test_a_leader_does_not_blame_its_followers_for_its_own_slow_snapshot(
     part: str, monkeypatch: pytest.MonkeyPatch

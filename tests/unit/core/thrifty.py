@@ -30,7 +30,7 @@ def leader(
 
 def fast_quorum(member: Member) -> str:
     """Return the members of the fast quorum, or "" if all peers get all entries immediately."""
-    fast = leadership_of(member.raft).thrifty
+    fast = leadership_of(member.raft).fast_quorum
     assert fast is not None
     return "".join(sorted(fast.members or ()))
 

@@ -127,7 +127,7 @@ def test_the_results_of_proposals_go_to_the_members_that_made_them() -> None:
     member.receive("b", Forward((ForwardedProposal(70, b"x"),)))
     member.step(Proposed(7, b"y"))
     out = member.accept("c")
-    assert (indexes(out.apply), out.resolved) == (
+    assert (indexes(out.apply), out.proposers) == (
         [5, 6],
         {5: ("b", 70), 6: ("", 7)},
     )
@@ -162,8 +162,8 @@ def test_a_repeated_proposal_is_appended_once() -> None:
     assert member.raft.log.last_index == 6, "another member has its own numbers"
 
 
-@lowered(MAX_UNCOMMITTED_BYTES=100)
-def test_proposals_are_refused_above_the_limit_of_uncommitted_bytes() -> None:
+@lowered(MAX_UNAPPLIED_BYTES=100)
+def test_proposals_are_refused_above_the_limit_of_unapplied_bytes() -> None:
     member = leader()
     out = member.step(*(Proposed(number, bytes(40)) for number in range(3)), Proposed(9, bytes(20)))
     assert (member.raft.log.last_index, out.answers) == (7, [Answer(2, OVERLOADED)])
@@ -173,11 +173,11 @@ def test_proposals_are_refused_above_the_limit_of_uncommitted_bytes() -> None:
     assert member.step(Proposed(10, bytes(100))).answers == ()
 
 
-def test_a_new_leader_counts_the_uncommitted_bytes_in_its_log() -> None:
+def test_a_new_leader_counts_the_unapplied_bytes_in_its_log() -> None:
     member = Member([1, 2, 2]).lead()
-    assert leadership_of(member.raft).uncommitted_bytes == len(member.raft.log.entry(1).data) + 3
+    assert leadership_of(member.raft).unapplied_bytes == len(member.raft.log.entry(1).data) + 3
     member.settle()
-    assert leadership_of(member.raft).uncommitted_bytes == 0
+    assert leadership_of(member.raft).unapplied_bytes == 0
 
 
 @pytest.mark.parametrize("size, last_index", [(MAX_PROPOSAL_BYTES, 5), (MAX_PROPOSAL_BYTES + 1, 4)])

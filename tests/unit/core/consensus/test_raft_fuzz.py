@@ -207,7 +207,7 @@ class CheckedMember:
 @pytest.mark.slow
 @settings(max_examples=200)
 @given(st.lists(st.sampled_from([0, 0, 1]), max_size=5), st.booleans(), steps)
-@lowered(MAX_UNCOMMITTED_BYTES=40, MAX_PROPOSAL_BYTES=40)
+@lowered(MAX_UNAPPLIED_BYTES=40, MAX_PROPOSAL_BYTES=40)
 def test_arbitrary_messages_never_stop_a_member(
     increments: list[int], leads: bool, run: list[tuple[float, list[Input], bool]]
 ) -> None:

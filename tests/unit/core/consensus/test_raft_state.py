@@ -9,7 +9,7 @@ from tests.unit.core.support import Member, configured, entry
 from wraft.core import Config
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.election import may_start_election
-from wraft.core._consensus.extensions.releases import may_lead
+from wraft.core._consensus.extensions.releases import can_apply
 from wraft.core._consensus.log import Restored, Snapshot
 from wraft.core._consensus.raft import Raft
 from wraft.core._wire.messages import Header
@@ -57,7 +57,7 @@ def test_a_member_that_cannot_apply_the_log_campaigns_only_for_one_that_can() ->
     assert not may_start_election(raft)
     raft.headers["b"] = Header()
     assert may_start_election(raft)
-    assert may_lead(raft, "c"), "it has said nothing else"
+    assert can_apply(raft, "c"), "it has said nothing else"
 
 
 def test_a_leaders_snapshot_can_replace_what_a_member_cannot_apply() -> None:

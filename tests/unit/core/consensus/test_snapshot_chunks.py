@@ -26,8 +26,8 @@ def chunk(offset: int, data: bytes, **changes: Any) -> InstallSnapshot:
 
 def incoming(*chunks: InstallSnapshot) -> IncomingSnapshot:
     snapshot = IncomingSnapshot(chunks[0])
-    for each in chunks:
-        snapshot.add(each)
+    for sent in chunks:
+        snapshot.add(sent)
     return snapshot
 
 

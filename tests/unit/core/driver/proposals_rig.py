@@ -20,7 +20,7 @@ class Client:
 
     def __init__(self, limit: int = 100) -> None:
         config = Config(retry_interval=RETRY, max_append_bytes=2000)
-        with patch.multiple(Proposals.__module__, MAX_PENDING=limit, MAX_UNCOMMITTED_BYTES=4096):
+        with patch.multiple(Proposals.__module__, MAX_PENDING=limit, MAX_UNAPPLIED_BYTES=4096):
             self.proposals = Proposals(config, "me", first=FIRST)
         self.answers: dict[int, list[Outcome | RaftError]] = {}
 

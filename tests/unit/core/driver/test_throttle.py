@@ -12,7 +12,7 @@ from tests.unit.core.rig import Rig
 from tests.unit.core.rig import command as batch_data
 from wraft.core import Context, Overloaded, command
 from wraft.core._commands.outcomes import Outcome
-from wraft.core._config import MAX_UNCOMMITTED_BYTES
+from wraft.core._config import MAX_UNAPPLIED_BYTES
 from wraft.core._consensus.effects import Proposed
 from wraft.core._driver.throttle import Throttle
 from wraft.core._state_machine.sessions import (
@@ -140,6 +140,6 @@ def test_a_lost_batch_does_not_block_the_window() -> None:
 
 def test_the_queue_is_bounded_in_bytes() -> None:
     rejected: list[Answer] = []
-    large = batch(3, "k" * (MAX_UNCOMMITTED_BYTES // 40))
+    large = batch(3, "k" * (MAX_UNAPPLIED_BYTES // 40))
     assert not with_full_window(rejected).admit([large] * 40, 0)
     assert [answer.request for answer in rejected] == [3] * 40

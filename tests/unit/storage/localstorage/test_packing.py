@@ -3,7 +3,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from wraft.storage.localstorage._area import code_units
-from wraft.storage.localstorage._journal import is_packed, pack, packed_units, unpack
+from wraft.storage.localstorage._journal import is_packed, pack, packed_length, unpack
 
 
 @given(st.binary())
@@ -14,7 +14,7 @@ from wraft.storage.localstorage._journal import is_packed, pack, packed_units, u
 def test_packed_and_plain_texts_have_the_same_bytes(data: bytes) -> None:
     packed, plain = pack(data), data.decode("latin-1")
     assert (is_packed(packed), is_packed(plain)) == (True, False)
-    assert code_units(packed) == packed_units(len(data)) == 1 + (len(data) + 1) // 2
+    assert code_units(packed) == packed_length(len(data)) == 1 + (len(data) + 1) // 2
     assert unpack(packed) == unpack(plain) == data
 
 

@@ -18,7 +18,7 @@ from tests.unit.storage.refusals import is_refusal
 from wraft.core import InvalidConfig
 from wraft.core.errors import JournalDamaged
 from wraft.storage.indexeddb.unstable import journal_prefix
-from wraft.storage.localstorage import QUOTA, clear, clusters, find_member, free_space
+from wraft.storage.localstorage import QUOTA, clear, clusters, find_member, free_units
 from wraft.storage.localstorage._stored_clusters import remove_orphans
 
 FOREIGN = {
@@ -83,7 +83,7 @@ async def test_a_damaged_journal_is_no_remains(name: str) -> None:
     assert area.length == 2
 
 
-def test_free_space_reads_no_value_of_the_cluster() -> None:
+def test_free_units_reads_no_value_of_the_cluster() -> None:
     class Watched(FakeArea):
         def getItem(self, key: str) -> str | Missing:
             assert not key.startswith(PREFIX)
@@ -92,7 +92,7 @@ def test_free_space_reads_no_value_of_the_cluster() -> None:
     area = Watched()
     area.setItem("other", "12")
     area.setItem(f"{PREFIX}checkpoint", "a long value")
-    assert free_space(area, APP, CLUSTER, 1000) == QUOTA - len("other12") - 1000
+    assert free_units(area, APP, CLUSTER, 1000) == QUOTA - len("other12") - 1000
 
 
 def test_clear_removes_one_cluster_and_its_owner_keys_first(area: FakeArea) -> None:

@@ -127,7 +127,7 @@ async def test_a_power_failure_during_a_commit_loses_only_that_commit(
     database.start_writing()
     for number in range(100 + earlier):
         if number == 100:
-            database.merge_log()
+            database.merge_wal()
         database.write(None, [b"small"])
     before = log.read_bytes()
     database.write(None, [rng.randbytes(200_000)])

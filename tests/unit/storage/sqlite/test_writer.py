@@ -109,12 +109,12 @@ async def test_a_commit_that_succeeds_before_one_that_fails_is_acknowledged(path
 async def test_the_thread_merges_a_long_log_after_it_has_acknowledged(
     path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(database, "LONG_LOG", 100_000)
+    monkeypatch.setattr(database, "LONG_WAL", 100_000)
     merges: list[tuple[str, int]] = []
     async with opened(path) as storage:
         await append_each(storage, 1)
         opened_database = writer_of(storage)._database
-        merge_log = opened_database.merge_log
+        merge_wal = opened_database.merge_wal
         found = watch_commits(storage)
         loop = threading.current_thread()
         answers: list[Exception | None] = []
@@ -124,9 +124,9 @@ async def test_the_thread_merges_a_long_log_after_it_has_acknowledged(
             merges.append((who, len(found)))
             if who == THREAD:
                 wait_until(lambda: len(answers) == len(found))
-            merge_log()
+            merge_wal()
 
-        monkeypatch.setattr(opened_database, "merge_log", watched)
+        monkeypatch.setattr(opened_database, "merge_wal", watched)
         while len(answers) < 200:
             answers.append(await append(storage, bytes(1000)))
         assert size(path.with_name("member.db-wal")) < 200_000

@@ -139,7 +139,7 @@ async def run(path: str, outstanding: int, when: str, count: int) -> None:
 def main() -> None:
     path, outstanding = sys.argv[1:]
     journal.PART = 2000
-    database.LONG_LOG = 12 * 4096
+    database.LONG_WAL = 12 * 4096
     for line in sys.stdin:
         when, count = line.split()
         child = os.fork()

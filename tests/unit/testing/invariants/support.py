@@ -44,7 +44,7 @@ class FakeMember(Struct):
         return Leadership(
             term_start=1,
             progress=self.progress,
-            uncommitted_bytes=0,
+            unapplied_bytes=0,
             heartbeat_deadline=0.0,
         )
 

@@ -30,7 +30,7 @@ def test_a_cluster_that_refuses_all_requests_at_the_end_fails(
     original = getattr(SimulatedMember, request_name)
 
     def refuse(member: SimulatedMember, *arguments: Any) -> None:
-        if member._environment.events.active:  # type: ignore[attr-defined] # it is a SimulatedCluster
+        if member._hooks.events.active:  # type: ignore[attr-defined] # it is a SimulatedCluster
             original(member, *arguments)
         else:
             done: Callable[[NoLeader], None] = arguments[-1]
@@ -47,7 +47,7 @@ def test_a_member_with_a_full_storage_may_stop_only_because_of_that(
     step = ObservedRaft.step
 
     def broken(raft: ObservedRaft, now: float, inputs: Sequence[Input], time: int) -> Output:
-        if raft.environment.members[raft.node_id].storage.full:  # type: ignore[attr-defined] # it is a SimulatedCluster
+        if raft.hooks.members[raft.node_id].storage.full:  # type: ignore[attr-defined] # it is a SimulatedCluster
             raise InvariantBroken("the log has a gap")
         return step(raft, now, inputs, time)
 

@@ -140,8 +140,8 @@ class ScriptedMember:
         for entry in output.apply:
             if entry.kind == COMMAND:
                 self.applied.append(entry.data)
-            if entry.index in output.resolved:
-                origin, request = output.resolved[entry.index]
+            if entry.index in output.proposers:
+                origin, request = output.proposers[entry.index]
                 answer = Answer(request, APPLIED, b"%d" % len(self.applied))
                 if origin:
                     remote.append((origin, answer))

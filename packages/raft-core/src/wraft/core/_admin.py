@@ -24,7 +24,7 @@ from wraft.core._driver.operations import OperationDone
 from wraft.core._driver.state_transfer import encode_backup
 from wraft.core._journal.startup import begin_with_snapshot
 from wraft.core._state_machine import Contents, StateMachine
-from wraft.core._types import CLOSED, Index, NodeId
+from wraft.core._types import ANY_INDEX, CLOSED, Index, NodeId
 from wraft.core._wire.messages import LogSurvey, MembersChange, StateChunk
 from wraft.core.errors import InvalidConfig, OperationRefused, RaftError, StateFailed, Stopped
 from wraft.core.interfaces import State, Storage
@@ -66,8 +66,7 @@ class Admin:
         check_flag("await_voters", await_voters)
         driver = self._started()
         driver.require_running()
-        if (reason := bootstrap.why_cannot_bootstrap(driver.raft)) is not None:
-            raise OperationRefused(reason)
+        bootstrap.check_no_cluster(driver.raft)
         driver.put(Bootstrap(cluster=token_hex(8), awaits_voters=await_voters, by=requester(by)))
 
     async def change_members(
@@ -127,7 +126,7 @@ class Admin:
             target_size=target_size,
             by=requester(by),
         )
-        return await self._change(change, timeout, expected_index or 0)
+        return await self._change(change, timeout, expected_index or ANY_INDEX)
 
     @property
     def metadata(self) -> Mapping[str, bytes]:
@@ -185,7 +184,7 @@ class Admin:
         if expected_index == 0:
             raise OperationRefused("this member had not received the metadata yet: try again")
         change = MembersChange(metadata=tuple(values.items()), by=requester(by))
-        index = await self._change(change, timeout, expected_index or 0)
+        index = await self._change(change, timeout, expected_index or ANY_INDEX)
         if self.metadata_index < index:  # The leader's reply can arrive before its commit index.
             known: asyncio.Future[object] = self._running_loop().create_future()
             with suppress(RaftError):  # The change has succeeded either way.
@@ -394,7 +393,7 @@ class Admin:
         return copy.index, Contents(into, machine.timeline, dict(copy.metadata))
 
     async def _change(
-        self, change: MembersChange, seconds: float | None, expected_index: Index = 0
+        self, change: MembersChange, seconds: float | None, expected_index: Index = ANY_INDEX
     ) -> Index:
         limit = self._change_timeout if seconds is None else seconds
         driver = self._started()

@@ -13,6 +13,8 @@ STABLE: Final = 2
 
 TRANSIENT: Final = 1
 """The default `voter_priority` of a member that may leave at any time."""
+LOWEST_PRIORITY: Final = 0
+"""The lowest `voter_priority`."""
 
 TRAILING_BYTES: Final = 128 * 1024
 """The maximum total size of the `trailing_entries`."""
@@ -26,8 +28,8 @@ MAX_QUOTA: Final = 1024 * 1024 * 1024
 MAX_PROPOSAL_BYTES: Final = 256 * 1024
 """The maximum size of an encoded command, including its session data."""
 
-MAX_UNCOMMITTED_BYTES: Final = 8 * 1024 * 1024
-"""The maximum total size of a leader's uncommitted entries, and of a member's pending proposals.
+MAX_UNAPPLIED_BYTES: Final = 8 * 1024 * 1024
+"""The maximum total size of a leader's unapplied entries, and of a member's pending proposals.
 Beyond it, proposals are rejected with `Overloaded`.
 """
 

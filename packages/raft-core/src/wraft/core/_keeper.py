@@ -22,7 +22,7 @@ from typing import Final, Protocol, TypeAlias
 from msgspec import Struct
 from msgspec.structs import replace
 
-from wraft.core._consensus.log import follow
+from wraft.core._consensus.log import can_follow
 from wraft.core._consensus.membership.other_clusters import are_separate
 from wraft.core._types import Entry, Index, NodeId, Term, generation_of, is_plausible_term
 from wraft.core._wire.messages import (
@@ -254,7 +254,7 @@ def _append(storage: KeeperStorage, request: AppendEntries) -> AppendReply | Non
     state = storage.state
     prev = request.prev_log_index
     entries = request.entries
-    if not follow(entries, prev, request.prev_log_term):
+    if not can_follow(entries, prev, request.prev_log_term):
         return None
     if entries and entries[-1].term > request.term:
         return None

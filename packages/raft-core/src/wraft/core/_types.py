@@ -50,6 +50,12 @@ NO_SURVIVOR: Final = ""
 AUTOMATIC: Final = ""
 """Stands for the requester of a change that the leader has made itself."""
 
+NO_CHANGE: Final = ""
+"""Stands for the name of the latest membership change, before a client has requested one."""
+
+ANY_INDEX: Final = 0
+"""As the expected index of a membership change: make it whatever the configuration is."""
+
 UNNAMED: Final = ""
 """The result of `name_of` for a member without a name."""
 

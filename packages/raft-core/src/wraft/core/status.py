@@ -110,7 +110,8 @@ class PeersStatus(Struct, frozen=True, kw_only=True):
     """The `Config.voter_priority` of this member and of each peer that has reported one, or
     0 for a volatile member (`Config.is_volatile`)."""
     incompatible: dict[NodeId, str] = {}
-    """Connected peers with an incompatible version, and a message on which member to update."""
+    """Connected peers with an incompatible version, and keepers that were rolled back, each with a
+    message that says what to do."""
     in_cluster: tuple[NodeId, ...] = ()
     """While this member has no cluster: the connected peers that do, whose leader it waits for."""
     incomplete_keepers: tuple[NodeId, ...] = ()

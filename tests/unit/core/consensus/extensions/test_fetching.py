@@ -27,7 +27,7 @@ from wraft.core._consensus.effects import (
 )
 from wraft.core._consensus.extensions.keepers import MAX_TERM_STARTS
 from wraft.core._consensus.log import Snapshot, prepare_snapshot
-from wraft.core._consensus.membership.changes import apply_change, why_impossible
+from wraft.core._consensus.membership.changes import apply_change, check_change
 from wraft.core._keeper import Keeper
 from wraft.core._types import RANDOM_BITS, Entry, Index, Term
 from wraft.core._wire.messages import (
@@ -44,7 +44,7 @@ from wraft.core._wire.messages import (
     VoteReply,
 )
 from wraft.core._wire.records import Incarnation
-from wraft.core.errors import Diverged
+from wraft.core.errors import Diverged, OperationRefused
 
 # --- keepers --------------------------------------------------------------------------------------
 
@@ -307,12 +307,14 @@ def test_a_keeper_that_is_left_as_a_learner_can_be_removed() -> None:
     ],
 )
 def test_no_change_takes_the_votes_from_the_keepers(change: MembersChange) -> None:
-    assert why_impossible(ONE, change)
+    with pytest.raises(OperationRefused):
+        check_change(ONE, change)
 
 
 def test_a_keeper_of_the_cluster_before_a_forcing_is_refused() -> None:
     forced = replace(Configuration.of("a"), tombstones=("@0",))
-    assert "was removed" in str(why_impossible(forced, MembersChange(keepers=("@0",))))
+    with pytest.raises(OperationRefused, match="was removed"):
+        check_change(forced, MembersChange(keepers=("@0",)))
 
 
 def test_a_recovering_member_campaigns_only_if_its_own_vote_does_not_count() -> None:

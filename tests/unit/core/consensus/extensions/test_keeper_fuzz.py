@@ -22,7 +22,7 @@ from tests.unit.core.consensus.extensions.stored_keeper import (
 from tests.unit.core.support import Member
 from wraft.core import Config
 from wraft.core._consensus.effects import Output, PeersChanged, Proposed, SnapshotTaken
-from wraft.core._consensus.log import Snapshot, follow
+from wraft.core._consensus.log import Snapshot, can_follow
 from wraft.core._keeper import Keeper, KeeperReply, KeeperRequest, MemoryKeeperStorage
 from wraft.core._types import MAX_COUNT
 from wraft.core._wire.codec import decode_message, encode_message
@@ -63,7 +63,7 @@ def check_storage(storage: MemoryKeeperStorage) -> None:
     state = storage.state
     log = list(storage.entries_from(state.base_index + 1))
     assert len(log) == len(storage.entries) == state.last_index - state.base_index
-    assert follow(log, state.base_index, 0)
+    assert can_follow(log, state.base_index, 0)
     assert state.base_index <= state.commit_index <= state.last_index
     assert state.last_term <= state.term
     names = {snapshot.name for snapshot in (state.snapshot, state.incoming) if snapshot}

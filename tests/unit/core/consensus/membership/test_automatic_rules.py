@@ -186,7 +186,7 @@ def outcome(before: Configuration, joint: Configuration | None) -> Configuration
 def test_learners_substitute_for_lost_voters_which_become_learners(
     configuration: Configuration, caught_up: str, lost: str, after: Configuration | None
 ) -> None:
-    changed = next_substitution(configuration, caught_up=caught_up, lost=lost)
+    changed = next_substitution(configuration, caught_up=caught_up, replaceable=lost)
     assert outcome(configuration, changed) == after
     assert changed is None or not set(changed.chosen) & set(lost)
 
@@ -234,7 +234,7 @@ PRIORITIES = {"a": 1, "b": 1, "c": 1, "p": 0, "w": 1, "x": 2, "y": 2}
 def test_a_voter_gives_its_place_to_a_more_suitable_learner(
     configuration: Configuration, stable: str, after: Configuration | None
 ) -> None:
-    changed = next_exchange(configuration, stable=stable, priorities=PRIORITIES)
+    changed = next_exchange(configuration, ranked=stable, priorities=PRIORITIES)
     assert outcome(configuration, changed) == after
 
 
@@ -247,9 +247,9 @@ def test_an_exchange_keeps_the_fault_tolerance_at_every_moment(
     lost = set(configuration.voters) - present
     alive = present | more
     for changed in (
-        next_substitution(configuration, caught_up=learners, lost=lost),
+        next_substitution(configuration, caught_up=learners, replaceable=lost),
         next_exchange(
-            configuration, stable=[*configuration.voters, *learners], priorities=priorities
+            configuration, ranked=[*configuration.voters, *learners], priorities=priorities
         )
         if not lost
         else None,

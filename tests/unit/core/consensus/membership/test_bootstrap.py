@@ -4,9 +4,10 @@ import pytest
 
 from tests.unit.core.support import Member, request_vote
 from wraft.core._consensus.effects import Bootstrap, HeaderReceived, PeersChanged
-from wraft.core._consensus.membership.bootstrap import why_cannot_bootstrap
+from wraft.core._consensus.membership.bootstrap import check_no_cluster
 from wraft.core._types import Release
 from wraft.core._wire.messages import Header
+from wraft.core.errors import OperationRefused
 
 
 def test_the_cluster_begins_with_the_release_of_its_first_member() -> None:
@@ -23,7 +24,8 @@ def test_a_member_of_a_cluster_starts_no_other_one() -> None:
     before = member.raft.configuration
     member.step(Bootstrap("c2"))
     assert member.raft.configuration == before
-    assert "is in the cluster" in str(why_cannot_bootstrap(member.raft))
+    with pytest.raises(OperationRefused, match="is in the cluster"):
+        check_no_cluster(member.raft)
 
 
 @pytest.mark.parametrize("sign", ["a connected member", "an election", "lost records"])

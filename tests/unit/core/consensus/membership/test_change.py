@@ -8,8 +8,9 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from wraft.core._consensus.configuration import MAX_CHOSEN, Configuration
-from wraft.core._consensus.membership.changes import apply_change, why_impossible
+from wraft.core._consensus.membership.changes import apply_change, check_change
 from wraft.core._wire.messages import MembersChange
+from wraft.core.errors import OperationRefused
 
 of = Configuration.of
 KINDS = ("add", "demote", "remove")
@@ -35,7 +36,7 @@ def change(*, target_size: int | None = None, **named: str) -> MembersChange:
     ],
 )
 def test_apply_change(before: Configuration, request_: Any, after: Configuration) -> None:
-    assert why_impossible(before, change(**request_)) is None
+    check_change(before, change(**request_))
     changed = apply_change(before, change(**request_), "me.1")
     assert replace(changed, chosen=()) == replace(after, change="me.1")
 
@@ -70,11 +71,13 @@ def test_a_change_can_be_finished_after_any_of_its_steps(
     before = of(voters, learners)
     named = {kind: "".join(m for m in kinds if kinds[m] == kind) for kind in KINDS}
     request = change(target_size=None, **named)
-    if why_impossible(before, request) is not None:
+    try:
+        check_change(before, request)
+    except OperationRefused:
         return
     after = apply_change(before, request, "me.1")
     for step in (after, before.first_step_to(after).leave_joint()):
-        assert why_impossible(step, request) is None
+        check_change(step, request)
         assert apply_change(step, request, "me.1") == after
 
 
@@ -88,10 +91,13 @@ def test_a_change_can_be_finished_after_any_of_its_steps(
         ({"remove": "de", "demote": "f"}, "d, e, f: not a member of this cluster"),
         ({"remove": "abc"}, "a cluster needs at least one voter"),
         ({"demote": "ac", "remove": "b"}, "a cluster needs at least one voter"),
-        ({"remove": "x"}, ""),  # It is already removed.
     ],
 )
-def test_why_impossible(request_: Any, reason: str) -> None:
-    found = why_impossible(replace(of("abc"), tombstones=("x",)), change(**request_))
-    assert (found or "").startswith(reason)
-    assert bool(found) == bool(reason)
+def test_an_impossible_change_is_refused_with_its_reason(request_: Any, reason: str) -> None:
+    with pytest.raises(OperationRefused) as raised:
+        check_change(replace(of("abc"), tombstones=("x",)), change(**request_))
+    assert str(raised.value).startswith(reason)
+
+
+def test_removing_a_member_again_is_possible() -> None:
+    check_change(replace(of("abc"), tombstones=("x",)), change(remove="x"))

@@ -6,12 +6,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.common.peer_protocol import Liveness, Verdict
+from wraft.transport.common.peer_protocol import Liveness, RoundResult
 
-ALIVE, PING, DEAD = Verdict.ALIVE, Verdict.PING, Verdict.DEAD
+ALIVE, PING, DEAD = RoundResult.ALIVE, RoundResult.PING, RoundResult.DEAD
 
 
-def end_rounds(liveness: Liveness, *times: float) -> list[Verdict]:
+def end_rounds(liveness: Liveness, *times: float) -> list[RoundResult]:
     return [liveness.end_round(time) for time in times]
 
 
@@ -32,7 +32,7 @@ def make() -> Liveness:
     ids=["in time", "hidden page", "always late", "suspended once"],
 )
 def test_a_silent_peer_is_dead_after_pings_and_time(
-    times: list[float], verdicts: list[Verdict]
+    times: list[float], verdicts: list[RoundResult]
 ) -> None:
     assert end_rounds(make(), *times) == verdicts
 

@@ -58,9 +58,9 @@ class SimulatedBroker:
         if self.rng.random() < self.inventions:
             old = self.rng.choice(self.published)
             messages.append(Publish(old.topic, self.rng.choice([old.payload, b""])))
-        for one in messages:
+        for delivered in messages:
             for connection in self.connections:
-                self._deliver(connection, one)
+                self._deliver(connection, delivered)
 
     def _deliver(self, connection: BrokerConnection, message: Publish) -> None:
         if self.rng.random() >= self.loss and connection.has_subscribed(message.topic):

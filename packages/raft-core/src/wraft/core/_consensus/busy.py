@@ -31,7 +31,7 @@ def keep_alive(raft: RaftState, now: float) -> list[Send]:
     elif raft.leader is not None:
         raft.leader_heard += blocked
         raft.election_deadline += blocked
-        if not raft.pending_writes.writes_hard_state:  # A crash could still undo its term.
+        if not raft.pending_writes.hard_state_in_flight:  # A crash could still undo its term.
             raft.send((raft.leader,), raft.append_reply(accepted=True))
     sends, raft.sends = raft.sends, []
     return sends

@@ -19,6 +19,7 @@ from wraft.core._types import (
     AUTOMATIC,
     CLOSED,
     DRAFT,
+    NO_CHANGE,
     NO_CLUSTER,
     NO_SURVIVOR,
     Count,
@@ -72,7 +73,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     demoted: tuple[NodeId, ...] = ()
     tombstones: tuple[NodeId, ...] = ()
     target_size: Count = 0
-    change: Name = ""
+    change: Name = NO_CHANGE
     cluster: Name = NO_CLUSTER
     generation: Count = 0
     survivor: Name = NO_SURVIVOR
@@ -98,10 +99,10 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
         voting = set(voters)
         leaving = set(outgoing)
         return cls(
-            tuple(sorted(voting)),
-            tuple(sorted(set(learners) - voting - leaving)),
-            tuple(sorted(leaving)),
-            tuple(sorted((leaving - voting) & set(demoted))),
+            voters=tuple(sorted(voting)),
+            learners=tuple(sorted(set(learners) - voting - leaving)),
+            outgoing=tuple(sorted(leaving)),
+            demoted=tuple(sorted((leaving - voting) & set(demoted))),
         )
 
     @property

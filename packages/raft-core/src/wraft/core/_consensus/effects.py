@@ -8,7 +8,17 @@ from msgspec import Struct
 
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.log import Snapshot
-from wraft.core._types import Entry, Index, NodeId, Release, RequestId, Role, Term, WriteId
+from wraft.core._types import (
+    AUTOMATIC,
+    Entry,
+    Index,
+    NodeId,
+    Release,
+    RequestId,
+    Role,
+    Term,
+    WriteId,
+)
 from wraft.core._wire.messages import Answer, Header, LogSurvey, Message, Operation, OperationReply
 from wraft.core._wire.records import Incarnation
 
@@ -25,7 +35,7 @@ class Received(Struct, frozen=True):
 class Proposed(Struct, frozen=True):
     """A client of this member proposes a command, of at most `MAX_PROPOSAL_BYTES`.
 
-    `request` identifies it in `Output.resolved` or `Output.answers`.
+    `request` identifies it in `Output.proposers` or `Output.answers`.
     """
 
     request: RequestId
@@ -75,7 +85,7 @@ class ApplyFailed(Struct, frozen=True):
     """The state cannot apply an entry or a snapshot (`extensions.releases`).
 
     It reflects all entries up to `applied_index` (0 if unknown), and gets no more until a
-    restart.
+    restart, or until a leader's snapshot replaces the entry.
     """
 
     applied_index: Index
@@ -120,7 +130,7 @@ class Bootstrap(Struct, frozen=True):
 
     cluster: str
     awaits_voters: bool = False
-    by: str = ""
+    by: str = AUTOMATIC
 
 
 class StepDown(Struct, frozen=True):
@@ -208,15 +218,15 @@ class Output(Struct):
     install: Snapshot | None = None
     """A snapshot with which to replace the state."""
     apply: Sequence[Entry] = ()
-    resolved: Mapping[Index, tuple[NodeId, RequestId]] = MappingProxyType({})
-    """The entries of `apply` that were proposed to this leader, and by whom, or `LOCAL`."""
+    proposers: Mapping[Index, tuple[NodeId, RequestId]] = MappingProxyType({})
+    """The origin (or `LOCAL`) and request of the entries in `apply` that this leader accepted."""
     answers: Sequence[Answer] = ()
-    """The results of this member's proposals that are not in `resolved`."""
+    """The results of this member's proposals that are not in `proposers`."""
     reads: Sequence[RequestId] = ()
     """Reads that are linearizable after `apply` is applied and before the next step."""
     replies: Sequence[OperationReply] = ()
     incompatible: Sequence[tuple[NodeId, str]] = ()
-    """Peers that sent data in a newer format, with a message for the user."""
+    """Peers that sent a newer format, and keepers that were rolled back, with what to do."""
     wants_snapshot: bool = False
     """Whether to take a snapshot of the state, even if none is due."""
     role: Role | None = None

@@ -67,9 +67,9 @@ def on_disconnected(raft: RaftState, lost: frozenset[NodeId]) -> None:
 
 
 def campaign(raft: RaftState, *, pre_vote: bool = True) -> None:
-    """Start a pre-vote: ask whether the others would vote for this member in the next term.
+    """Start an election, normally with a pre-vote, which asks who would vote in the next term.
 
-    This keeps a member that was disconnected from disrupting the cluster when it returns. If its
+    That keeps a member that was disconnected from disrupting the cluster when it returns. If its
     term or vote is not yet durable, it waits, because a new term would queue yet another write.
 
     :param pre_vote: False if its result is known. A repeated attempt has one anyway
@@ -79,7 +79,7 @@ def campaign(raft: RaftState, *, pre_vote: bool = True) -> None:
         raft.reset_election_timer()
         _request_votes(raft, pre=False)
         return
-    if raft.pending_writes.writes_hard_state:
+    if raft.pending_writes.hard_state_in_flight:
         raft.reset_election_timer()
         keepers.retry_campaign_soon(raft)
         return
@@ -92,7 +92,7 @@ def on_timeout_now(raft: RaftState, sender: NodeId, _message: TimeoutNow) -> Non
     """Start an election without a pre-vote, at the request of the current leader."""
     if sender != raft.leader or raft.role is not Role.FOLLOWER:
         return
-    if may_start_election(raft) and releases.may_lead(raft, raft.node_id):
+    if may_start_election(raft) and releases.can_apply(raft, raft.node_id):
         raft.become_candidate()
         _request_votes(raft, pre=False, transfer=True)
 
@@ -116,7 +116,7 @@ def _request_votes(raft: RaftState, *, pre: bool, transfer: bool = False) -> Non
 
 def on_vote_reply(raft: RaftState, sender: NodeId, message: VoteReply) -> None:
     """Count a reply, if it belongs to the current election."""
-    if keepers.is_unnamed(raft, sender):
+    if keepers.is_untrusted(raft, sender):
         return
     undecided = None if raft.candidacy is None else raft.candidacy.undecided
     if undecided is not None and message.granted and not message.pre:
@@ -162,13 +162,17 @@ def on_request_vote(raft: RaftState, sender: NodeId, message: RequestVote) -> No
     if not amnesia.may_vote(raft):
         amnesia.deny_vote(raft, sender, message)
         return
-    newer = raft.log.is_up_to_date(message.last_log_index, message.last_log_term)
+    is_up_to_date = raft.log.is_up_to_date(message.last_log_index, message.last_log_term)
     if message.pre:
-        granted = newer and message.term > raft.term and not raft.pending_writes.writes_hard_state
+        granted = (
+            is_up_to_date
+            and message.term > raft.term
+            and not raft.pending_writes.hard_state_in_flight
+        )
         term = message.term if granted else raft.term
     else:
         free = raft.voted_for == sender or (raft.voted_for is None and raft.leader is None)
-        granted = newer and free
+        granted = is_up_to_date and free
         term = raft.term
         if granted and raft.voted_for != sender:
             raft.vote_for(sender)

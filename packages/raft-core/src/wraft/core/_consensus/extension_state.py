@@ -62,7 +62,7 @@ class Poll(Struct):
     request: FetchLog | None = None
     advanced_at: float = -inf
     """When the fetch began or last made progress."""
-    free: set[NodeId] = set()
+    leaderless: set[NodeId] = set()
     """The keepers that hear from no leader, and whose logs are not ahead."""
     lacking: set[NodeId] = set()
     """The keepers that lack a committed entry."""
@@ -108,13 +108,20 @@ class Keepers(Struct):
         self.downloads.clear()
 
 
+class Heartbeat(Struct, frozen=True, gc=False):
+    """When a leader sent a heartbeat, and what it had committed by then."""
+
+    sent_at: float
+    commit_index: Index
+
+
 class Lagging(Struct):
     """What a member knows about voters that lag."""
 
     voters: tuple[NodeId, ...] = ()
     """The lagging voters, according to the latest leader."""
-    commits: deque[tuple[float, Index]] = field(default_factory=deque)
-    """The time and the commit index of a leader's latest heartbeats."""
+    heartbeats: deque[Heartbeat] = field(default_factory=deque)
+    """A leader's latest heartbeats."""
 
 
 class ReleaseState(Struct):
@@ -133,28 +140,34 @@ class ReleaseState(Struct):
         return self.release.number if self.release else 0
 
 
+class _Sent(Struct, frozen=True, gc=False):
+    """A message with entries that is not acknowledged yet."""
+
+    last_index: Index
+    sent_at: float
+
+
 class ResponseTime:
     """The round-trip time of messages with entries, smoothed as in TCP."""
 
     __slots__ = ("_average", "_unacknowledged")
 
     def __init__(self) -> None:
-        self._unacknowledged: deque[tuple[Index, float]] = deque()
-        """The last index of each unacknowledged message, and when it was sent."""
+        self._unacknowledged: deque[_Sent] = deque()
         self._average = inf
 
     def on_sent(self, last_index: Index, now: float) -> None:
         """Record that entries up to `last_index` were sent. Retransmissions are ignored."""
         unacknowledged = self._unacknowledged
-        if not unacknowledged or unacknowledged[-1][0] < last_index:
-            unacknowledged.append((last_index, now))
+        if not unacknowledged or unacknowledged[-1].last_index < last_index:
+            unacknowledged.append(_Sent(last_index, now))
 
     def on_acknowledged(self, match_index: Index, now: float) -> None:
         """Record that the member has all entries up to `match_index`."""
         unacknowledged = self._unacknowledged
         taken = None
-        while unacknowledged and unacknowledged[0][0] <= match_index:
-            taken = now - unacknowledged.popleft()[1]
+        while unacknowledged and unacknowledged[0].last_index <= match_index:
+            taken = now - unacknowledged.popleft().sent_at
         if taken is not None:
             average = self._average
             self._average = taken if average == inf else average + SMOOTHING * (taken - average)
@@ -166,7 +179,7 @@ class ResponseTime:
         """
         if not self._unacknowledged:
             return self._average
-        return max(self._average, now - self._unacknowledged[0][1])
+        return max(self._average, now - self._unacknowledged[0].sent_at)
 
 
 class FastQuorum(Struct):

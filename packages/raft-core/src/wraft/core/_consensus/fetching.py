@@ -26,7 +26,7 @@ from wraft.core._consensus.extensions import keepers
 from wraft.core._consensus.log import IncomingSnapshot, Log
 from wraft.core._consensus.membership.other_clusters import is_separate
 from wraft.core._consensus.quorum import is_quorum
-from wraft.core._consensus.state import RaftState
+from wraft.core._consensus.state import IDLE_EXTRA_TIMEOUTS, RaftState
 from wraft.core._types import (
     CONFIGURATION,
     Entry,
@@ -97,8 +97,8 @@ def on_fetch_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
         return
     if raft.term and reply.term and generation_of(reply.term) != generation_of(raft.term):
         _on_other_generation(raft, keeper, reply)
-    elif keepers.is_unnamed(raft, keeper):
-        _on_unnamed_reply(raft, keeper, reply)
+    elif keepers.is_untrusted(raft, keeper):
+        _on_untrusted_reply(raft, keeper, reply)
     else:
         _on_voter_reply(raft, keeper, reply)
 
@@ -110,26 +110,26 @@ def _on_voter_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
         return
     if reply.term > raft.term:
         raft.become_follower(reply.term, None)
-    following = None
+    next_request = None
     if is_usable and _is_ahead(raft, reply) and current.source in (None, keeper):
-        following = _take(raft, keeper, reply)
+        next_request = _take(raft, keeper, reply)
     if raft.log.term_at(reply.last_index) == reply.last_term:
         raft.commit_index = max(raft.commit_index, reply.commit_index)
     if is_usable and _is_ahead(raft, reply):
-        if following is not None and current.request in (None, reply.request):
-            if current.source is None or reply.request.limit:
+        if next_request is not None and current.request in (None, reply.request):
+            if current.source is None or not reply.request.is_poll:
                 current.advanced_at = raft.now
             current.source = keeper
-            current.request = following
-            raft.send((keeper,), following)
+            current.request = next_request
+            raft.send((keeper,), next_request)
             raft.reset_election_timer()
         return
     if keeper == current.source:
         current.source = current.request = None
-        others = sorted(set(raft.keepers.connected) - current.free - {keeper})
+        others = sorted(set(raft.keepers.connected) - current.leaderless - {keeper})
         if others:  # Their replies were of no use while this one was ahead.
             raft.send(tuple(others), FetchLog(after=raft.commit_index))
-    _count(raft, current, keeper, reply)
+    _count_poll_reply(raft, current, keeper, reply)
 
 
 def _on_other_generation(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
@@ -143,8 +143,8 @@ def _on_other_generation(raft: RaftState, keeper: NodeId, reply: FetchReply) -> 
     if reply.entries or reply.chunk is not None:
         raft.removed = raft.removed_by_recovery = True
         raft.become_follower(raft.term, None)
-    elif not reply.request.limit:
-        raft.send((keeper,), FetchLog(after=0, limit=1))
+    elif reply.request.is_poll:
+        raft.send((keeper,), FetchLog(after=0, limit=1))  # Any one entry or chunk will do.
 
 
 def _is_valid(raft: RaftState, reply: FetchReply) -> bool:
@@ -229,7 +229,7 @@ def _take_chunk(raft: RaftState, keeper: NodeId, chunk: InstallSnapshot) -> Fetc
     )
 
 
-def _count(raft: RaftState, current: Poll, keeper: NodeId, reply: FetchReply) -> None:
+def _count_poll_reply(raft: RaftState, current: Poll, keeper: NodeId, reply: FetchReply) -> None:
     """Count a keeper that is not ahead. Campaign if a majority hears no leader."""
     configuration = raft.configuration
     if keeper not in configuration.keepers:
@@ -238,13 +238,15 @@ def _count(raft: RaftState, current: Poll, keeper: NodeId, reply: FetchReply) ->
         current.lacking.add(keeper)
         if not is_quorum(configuration, configuration.all_voters - current.lacking):
             raft.incompatible.append((keeper, _ROLLED_BACK))
-    timeout = raft.config.election_timeout * (3 if reply.leader_is_idle else 1)
+    extra_timeouts = IDLE_EXTRA_TIMEOUTS if reply.leader_is_idle else 0
+    timeout = (1 + extra_timeouts) * raft.config.election_timeout
     if reply.leader_silence is None or reply.leader_silence >= 1000 * timeout:
-        current.free.add(keeper)
+        current.leaderless.add(keeper)
     elif reply.leader_is_idle:
         _poll_again_after(raft, timeout - reply.leader_silence / 1000)
     # Voters that are not keepers answer a pre-vote only if they have no leader.
-    if is_quorum(configuration, (configuration.all_voters - configuration.keepers) | current.free):
+    other_voters = configuration.all_voters - configuration.keepers
+    if is_quorum(configuration, other_voters | current.leaderless):
         raft.keepers.poll = None
         # The reply of the only voter says all that a pre-vote would.
         would_win = configuration.all_voters == {keeper} and not _is_ahead(raft, reply)
@@ -267,9 +269,9 @@ def _has_lost_entries(raft: RaftState, reply: FetchReply) -> bool:
 
     After a joint configuration the new voters may have committed it alone.
     """
-    is_poll, committed = not reply.request.limit, reply.request.after
+    committed = reply.request.after
     return (
-        (is_poll or len(raft.configuration.all_voters) == 1)
+        (reply.request.is_poll or len(raft.configuration.all_voters) == 1)
         and reply.last_index < committed
         and raft.configuration_index <= committed <= raft.commit_index
         and not raft.configuration.is_joint
@@ -279,7 +281,7 @@ def _has_lost_entries(raft: RaftState, reply: FetchReply) -> bool:
 # --- keepers that the configuration does not name -------------------------------------------------
 
 
-def _on_unnamed_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
+def _on_untrusted_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
     """Continue the download from this keeper. Adopt it once it proves that the keeper votes.
 
     Each keeper has its own download, so one that stalls delays no other.
@@ -294,8 +296,8 @@ def _on_unnamed_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> Non
     download, header = downloads.get(keeper), raft.headers.get(keeper, NO_HEADER)
     if download is None or (download.commit_index, download.header) != (committed, header):
         start = Log(base_index=committed, base_term=raft.log.term_at(committed) or 0)
-        download = downloads[keeper] = Download(committed, header, start)
-    if reply.request.limit:
+        download = downloads[keeper] = Download(commit_index=committed, header=header, log=start)
+    if not reply.request.is_poll:
         if reply.request != _next_request(raft, download):
             return  # A poll has repeated the request.
         if not _extend(raft, keeper, download, reply):

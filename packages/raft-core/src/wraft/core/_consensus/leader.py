@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from operator import attrgetter
 from typing import Final
 
-from wraft.core._config import MAX_PROPOSAL_BYTES, MAX_UNCOMMITTED_BYTES
+from wraft.core._config import MAX_PROPOSAL_BYTES, MAX_UNAPPLIED_BYTES
 from wraft.core._consensus import reads, replication, snapshots, transfer
 from wraft.core._consensus.effects import Applied, Proposed
 from wraft.core._consensus.extensions import (
@@ -17,7 +17,7 @@ from wraft.core._consensus.extensions import (
 )
 from wraft.core._consensus.membership import bootstrap, changes, removal
 from wraft.core._consensus.progress import REPLICATE
-from wraft.core._consensus.quorum import quorum_reached
+from wraft.core._consensus.quorum import quorum_progress
 from wraft.core._consensus.state import Leadership, RaftState
 from wraft.core._types import COMMAND, LEADER, NOOP, Entry, NodeId
 from wraft.core._wire.messages import (
@@ -100,7 +100,7 @@ def _on_heartbeat(raft: RaftState, leadership: Leadership) -> None:
 def _hears_quorum(raft: RaftState, leadership: Leadership) -> bool:
     """Check-quorum: whether a quorum has replied within the timeout (thesis, section 6.2)."""
     timeout = raft.leader_timeout() + keepers.extra_timeout(raft)
-    heard_at = quorum_reached(raft, leadership, raft.now, _LAST_HEARD)
+    heard_at = quorum_progress(raft, leadership, raft.now, _LAST_HEARD)
     return raft.now - heard_at < timeout or idle_heartbeats.was_idle_within(raft, timeout)
 
 
@@ -131,7 +131,7 @@ def on_proposals(
 ) -> None:
     """Append proposals from the member `origin` (or `LOCAL`), ignoring duplicates.
 
-    A proposal is rejected if it is too large, or would exceed the limit on uncommitted bytes. All
+    A proposal is rejected if it is too large, or would exceed the limit on unapplied bytes. All
     are rejected during a leadership transfer (or the successor might never catch up), while a new
     cluster awaits its voters, and in a closed cluster.
     """
@@ -150,7 +150,7 @@ def on_proposals(
         proposer, size = (origin, proposal.request), len(proposal.data)
         if proposer in leadership.proposed:
             continue
-        if leadership.uncommitted_bytes + size > MAX_UNCOMMITTED_BYTES or size > MAX_PROPOSAL_BYTES:
+        if leadership.unapplied_bytes + size > MAX_UNAPPLIED_BYTES or size > MAX_PROPOSAL_BYTES:
             rejected.append(Answer(proposal.request, OVERLOADED))
         else:
             log.append(
@@ -164,8 +164,8 @@ def on_proposals(
                     ),
                 )
             )
-            leadership.uncommitted_bytes += size
-            leadership.pending[log.last_index] = proposer
+            leadership.unapplied_bytes += size
+            leadership.proposers[log.last_index] = proposer
             leadership.proposed.add(proposer)
             leadership.may_send = True
     if rejected:

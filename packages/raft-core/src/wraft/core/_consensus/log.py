@@ -19,7 +19,7 @@ from wraft.core.errors import InvariantBroken, UnsupportedVersion
 _KEPT_FOR_DISPLAY: Final = 4
 
 
-def follow(entries: Sequence[Entry], index: Index, term: Term) -> bool:
+def can_follow(entries: Sequence[Entry], index: Index, term: Term) -> bool:
     """Whether `entries` can follow entry `index` of `term`: no gap, and no lower term."""
     for entry in entries:
         index += 1
@@ -204,7 +204,9 @@ class EncodedSnapshot(Struct, frozen=True):
 def prepare_snapshot(snapshot: Snapshot) -> EncodedSnapshot:
     """Encode a snapshot for peers. This copies and hashes it, so do it once for all peers."""
     payload = encode_snapshot(snapshot)
-    return EncodedSnapshot(snapshot.index, snapshot.term, payload, sha256(payload).digest())
+    return EncodedSnapshot(
+        index=snapshot.index, term=snapshot.term, payload=payload, digest=sha256(payload).digest()
+    )
 
 
 class IncomingSnapshot:

@@ -153,7 +153,7 @@ class PeerProgress:
         self.next_index = max(min(self.next_index, next_index), self.match_index + 1)
 
     def probe(self, next_index: Index) -> None:
-        """Messages may have been lost, so rediscover how much of the log or snapshot arrived."""
+        """Rediscover how much of the log or snapshot arrived, since messages may have been lost."""
         if self.upload is not None:
             self.upload.on_reconnected()
         if self.snapshot is not None:
@@ -235,7 +235,7 @@ class OutgoingSnapshot:
         return start, data
 
     def on_reply(self, offset: int, probe: int) -> None:
-        """The peer has `offset` bytes. `probe` is 0 if this is the reply to a chunk."""
+        """Record that the peer has `offset` bytes. `probe` is 0 in the reply to a chunk."""
         offset = max(0, min(offset, len(self.encoded.payload)))
         if offset > self.acknowledged:
             self.acknowledged = offset
@@ -250,6 +250,6 @@ class OutgoingSnapshot:
         self.paused = self.probes_now = True
 
     def on_unsent(self, offset: int) -> None:
-        """The transport could not send the chunk at `offset`. Wait for the next probe."""
+        """Record that the chunk at `offset` could not be sent, and wait for the next probe."""
         self.sent = max(min(self.sent, offset), self.acknowledged)
         self.paused = True

@@ -17,19 +17,19 @@ class Vote(Enum):
     LOST = 2
 
 
-def quorum_reached(
-    raft: RaftState, leadership: Leadership, own: float, of: Callable[[PeerProgress], float]
+def quorum_progress(
+    raft: RaftState, leadership: Leadership, own: float, value_of: Callable[[PeerProgress], float]
 ) -> float:
     """Return the value that a quorum has reached: for commits, check-quorum and reads.
 
     :param own: the leader's own value
-    :param of: returns the value of a peer
+    :param value_of: returns the value of a peer
     """
     progress = leadership.progress
     reached = {raft.node_id: own}
     for voter in raft.configuration.all_voters:
         if voter != raft.node_id:
-            reached[voter] = of(progress[voter])
+            reached[voter] = value_of(progress[voter])
     return quorum_value(raft.configuration, reached.__getitem__)
 
 
@@ -57,10 +57,10 @@ def vote_result(configuration: Configuration, votes: Mapping[NodeId, bool]) -> V
     result = _majority_vote(configuration.voters, votes)
     if not configuration.outgoing:
         return result
-    other = _majority_vote(configuration.outgoing, votes)
-    if Vote.LOST in (result, other):
+    outgoing = _majority_vote(configuration.outgoing, votes)
+    if Vote.LOST in (result, outgoing):
         return Vote.LOST
-    return Vote.WON if result is Vote.WON and other is Vote.WON else Vote.PENDING
+    return Vote.WON if result is Vote.WON and outgoing is Vote.WON else Vote.PENDING
 
 
 def is_quorum(configuration: Configuration, members: Collection[NodeId]) -> bool:

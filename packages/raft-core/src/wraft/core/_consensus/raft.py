@@ -125,6 +125,8 @@ class Raft(RaftState):
 
         :param time: what a leader writes into `Entry.time`. The algorithm does not read it
         :raises InvariantBroken: the state is inconsistent; the member must stop
+        :raises Diverged: a keeper or a leader has a conflicting history; the member must stop
+        :raises Superseded: a newer copy of this member is running; this one must stop
         """
         self.now = now
         self.time = time
@@ -159,7 +161,7 @@ class Raft(RaftState):
         if self.commit_index > self.applied_index or self.role is Role.CANDIDATE:
             return True
         if self.leadership is None:
-            return self.pending_writes.writes_hard_state
+            return self.pending_writes.hard_state_in_flight
         # Among several voters, the leader alone is no quorum: a peer must have the entry too.
         return (
             self.leadership.max_match_index > self.commit_index
@@ -304,15 +306,15 @@ def _on_election_timeout(raft: RaftState) -> None:
 
 def _on_persisted(raft: Raft, item: Persisted) -> None:
     pending = raft.pending_writes
-    wrote_hard_state = pending.writes_hard_state
+    wrote_hard_state = pending.hard_state_in_flight
     pending.finish(item.write_id, raft.now)
     if pending.latency >= raft.config.heartbeat_interval:
         raft.is_routine = False
         if wrote_hard_state:
             raft.reset_election_timer()  # The vote is sent only now, so restart the timeout.
     if raft.leadership is not None:
-        if raft.leadership.thrifty is not None:
-            raft.leadership.thrifty.own_time.on_acknowledged(pending.durable_index, raft.now)
+        if raft.leadership.fast_quorum is not None:
+            raft.leadership.fast_quorum.own_time.on_acknowledged(pending.durable_index, raft.now)
         if raft.awaits_write():
             replication.advance_commit(raft, raft.leadership)
     elif raft.candidacy is not None and 0 < raft.candidacy.vote_write <= item.write_id:
@@ -468,7 +470,7 @@ def _next_write(raft: RaftState) -> Write | Checkpoint | None:
     last = log.last_index
     if not (
         last >= pending.first_unwritten
-        or pending.hard_state
+        or pending.hard_state_changed
         or pending.truncated_from
         or pending.replaces_all
         or raft.now >= pending.save_deadline
@@ -476,7 +478,7 @@ def _next_write(raft: RaftState) -> Write | Checkpoint | None:
         if pending.save_deadline == inf:
             pending.save_commit_index(raft.commit_index, raft.now + raft.config.commit_save_delay)
         return None
-    sync = pending.hard_state or raft.configuration_index != pending.configuration_index
+    sync = pending.hard_state_changed or raft.configuration_index != pending.configuration_index
     write: Write | Checkpoint
     if pending.replaces_all and raft.snapshot is not None:
         write = Checkpoint(
@@ -519,9 +521,9 @@ def _take_applicable(raft: RaftState, out: Output) -> None:
     raft.applied_index = limit
     leadership = raft.leadership
     if leadership is not None:
-        out.resolved = resolved = {}
+        out.proposers = proposers = {}
         for entry in out.apply:
-            leadership.uncommitted_bytes -= len(entry.data)
-            if proposer := leadership.pending.pop(entry.index, None):
+            leadership.unapplied_bytes -= len(entry.data)
+            if proposer := leadership.proposers.pop(entry.index, None):
                 leadership.proposed.discard(proposer)
-                resolved[entry.index] = proposer
+                proposers[entry.index] = proposer

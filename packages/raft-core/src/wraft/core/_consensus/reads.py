@@ -18,8 +18,8 @@ from operator import attrgetter
 from typing import Final
 
 from wraft.core._consensus.progress import PeerProgress
-from wraft.core._consensus.quorum import quorum_reached
-from wraft.core._consensus.state import Leadership, RaftState
+from wraft.core._consensus.quorum import quorum_progress
+from wraft.core._consensus.state import Leadership, RaftState, WaitingRead
 from wraft.core._types import LOCAL, NodeId, RequestId
 from wraft.core._wire.messages import ReadIndex, ReadIndexReply
 
@@ -43,7 +43,11 @@ def on_read(raft: RaftState, origin: NodeId, request: RequestId) -> None:
         leadership.round_starts = leadership.may_send = True
         leadership.read_round += 1
     index = max(raft.commit_index, leadership.term_start)
-    leadership.waiting_reads.append((leadership.read_round, index, origin, request))
+    leadership.waiting_reads.append(
+        WaitingRead(
+            read_round=leadership.read_round, read_index=index, origin=origin, request=request
+        )
+    )
     if (
         origin != LOCAL
         and leadership.batch_deadline < inf
@@ -57,12 +61,13 @@ def confirm(raft: RaftState, leadership: Leadership) -> None:
     leadership.round_starts = False
     waiting = leadership.waiting_reads
     acknowledged = acknowledged_round(raft, leadership)
-    while waiting and waiting[0][0] <= acknowledged:
-        _, index, origin, request = waiting.popleft()
-        if origin != LOCAL:
-            raft.send((origin,), ReadIndexReply(request=request, read_index=index))
+    while waiting and waiting[0].read_round <= acknowledged:
+        read = waiting.popleft()
+        if read.origin != LOCAL:
+            reply = ReadIndexReply(request=read.request, read_index=read.read_index)
+            raft.send((read.origin,), reply)
         else:
-            raft.confirmed_reads.append((index, request))
+            raft.confirmed_reads.append((read.read_index, read.request))
 
 
 def on_acknowledged(leadership: Leadership, progress: PeerProgress, number: int) -> None:
@@ -73,7 +78,7 @@ def on_acknowledged(leadership: Leadership, progress: PeerProgress, number: int)
 
 def acknowledged_round(raft: RaftState, leadership: Leadership) -> float:
     """Return the latest round that a quorum has acknowledged."""
-    return quorum_reached(raft, leadership, leadership.read_round, _READ_ROUND)
+    return quorum_progress(raft, leadership, leadership.read_round, _READ_ROUND)
 
 
 def on_read_index_reply(raft: RaftState, _sender: NodeId, message: ReadIndexReply) -> None:
@@ -85,5 +90,7 @@ def take_ready(raft: RaftState) -> list[RequestId]:
     """Remove and return the confirmed reads whose entries are applied."""
     applied_index = raft.applied_index
     ready = [request for index, request in raft.confirmed_reads if index <= applied_index]
-    raft.confirmed_reads = [item for item in raft.confirmed_reads if item[0] > applied_index]
+    raft.confirmed_reads = [
+        (index, request) for index, request in raft.confirmed_reads if index > applied_index
+    ]
     return ready

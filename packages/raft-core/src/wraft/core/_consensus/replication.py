@@ -10,7 +10,7 @@ from wraft.core._consensus.effects import Unreachable
 from wraft.core._consensus.extension_state import FastQuorum
 from wraft.core._consensus.extensions import amnesia, clones, keepers, thrifty
 from wraft.core._consensus.progress import PROBE, REPLICATE, SNAPSHOT, PeerProgress
-from wraft.core._consensus.quorum import quorum_reached
+from wraft.core._consensus.quorum import quorum_progress
 from wraft.core._consensus.state import Leadership, RaftState
 from wraft.core._types import Entry, Index, NodeId
 from wraft.core._wire.messages import AppendEntries, AppendReply, fitting
@@ -49,8 +49,10 @@ def on_append_reply(raft: RaftState, sender: NodeId, message: AppendReply) -> No
         agreement = raft.log.agreement_hint(message.hint_index, message.hint_term)
         progress.on_rejected(message.match_index, agreement)
     elif message.match_index <= raft.log.last_index and progress.on_accepted(message.match_index):
-        if leadership.thrifty is not None:
-            leadership.thrifty.response_times[sender].on_acknowledged(message.match_index, raft.now)
+        if leadership.fast_quorum is not None:
+            leadership.fast_quorum.response_times[sender].on_acknowledged(
+                message.match_index, raft.now
+            )
         if progress.state is SNAPSHOT and progress.match_index >= raft.log.base_index:
             progress.replicate()
         if progress.match_index > raft.commit_index:
@@ -64,21 +66,21 @@ def on_append_reply(raft: RaftState, sender: NodeId, message: AppendReply) -> No
 
 def advance_commit(raft: RaftState, leadership: Leadership) -> None:
     """Commit what a quorum has, if it ends in the current term (paper, 5.4.2 and figure 8)."""
-    reached = quorum_reached(raft, leadership, raft.pending_writes.durable_index, _MATCH_INDEX)
+    reached = quorum_progress(raft, leadership, raft.pending_writes.durable_index, _MATCH_INDEX)
     if reached > raft.commit_index and raft.log.term_at(int(reached)) == raft.term:
         # Other commits cannot affect membership. Learners are reconsidered at each heartbeat.
         committed = raft.commit_index
         if (
             committed < leadership.term_start
             or committed < raft.configuration_index
-            or leadership.change
+            or leadership.pending_change
         ):
             leadership.reconsider = True
         raft.commit_index = int(reached)
-        if (fast := leadership.thrifty) is None:
+        if (fast_quorum := leadership.fast_quorum) is None:
             leadership.notice_deadline = raft.now + COMMIT_NOTICE_DELAY
         else:
-            thrifty.schedule_notice(raft, leadership, fast)
+            thrifty.schedule_notice(raft, leadership, fast_quorum)
 
 
 # --- connections --------------------------------------------------------------------------------
@@ -118,12 +120,12 @@ def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> No
     asked: Collection[NodeId] = raft.configuration.all_voters if leadership.round_starts else ()
     if heartbeat:
         asked = _receivers_of_heartbeat(raft, leadership)
-    if (fast := leadership.thrifty) is not None:
-        lacking = thrifty.start_sending(raft, leadership, fast, to_all=heartbeat or notice)
+    if (fast_quorum := leadership.fast_quorum) is not None:
+        lacking = thrifty.start_sending(raft, leadership, fast_quorum, to_all=heartbeat or notice)
         if lacking is not None:  # Nothing is held back in this step.
-            asked, fast = lacking.union(asked), None
-    _send_to_peers(raft, leadership, asked, fast, heartbeat=heartbeat, notice=notice)
-    if fast and not thrifty.hold_back(raft, leadership, fast):
+            asked, fast_quorum = lacking.union(asked), None
+    _send_to_peers(raft, leadership, asked, fast_quorum, heartbeat=heartbeat, notice=notice)
+    if fast_quorum and not thrifty.hold_back(raft, leadership, fast_quorum):
         replicate(raft, leadership, heartbeat=False)
 
 
@@ -131,21 +133,21 @@ def _send_to_peers(
     raft: RaftState,
     leadership: Leadership,
     asked: Collection[NodeId],
-    fast: FastQuorum | None,
+    fast_quorum: FastQuorum | None,
     *,
     heartbeat: bool,
     notice: bool,
 ) -> None:
-    """Send each peer a snapshot, entries or an empty message, unless `fast` holds it back."""
+    """Send each peer a snapshot, entries or an empty message, unless it is held back."""
     log = raft.log
     behind: dict[Index, list[NodeId]] = {}
     empty: dict[Index, list[NodeId]] = {}
     for peer, progress in leadership.progress.items():
         next_index = progress.next_index
         if (
-            fast
-            and peer in fast.others
-            and next_index > fast.sent_to_all
+            fast_quorum
+            and peer in fast_quorum.others
+            and next_index > fast_quorum.sent_to_all
             and progress.state is REPLICATE
         ):
             continue
@@ -196,8 +198,8 @@ def _send_missing(
     for peer in peers:
         progress = leadership.progress[peer]
         progress.on_sent(upto)
-        if leadership.thrifty is not None:
-            leadership.thrifty.response_times[peer].on_sent(upto, raft.now)
+        if leadership.fast_quorum is not None:
+            leadership.fast_quorum.response_times[peer].on_sent(upto, raft.now)
         if upto < raft.log.last_index and progress.may_send(config.max_inflight_messages):
             behind.setdefault(progress.next_index, []).append(peer)
 

@@ -33,14 +33,14 @@ def on_snapshot_taken(raft: RaftState, item: SnapshotTaken) -> None:
     term = raft.log.term_at(item.index)
     if term is None or item.index > raft.applied_index:
         raise InvariantBroken(f"entry {item.index} has a snapshot, but it is not applied here")
-    position, configuration = next(
-        place for place in reversed(raft.configurations) if place[0] <= item.index
+    configuration_index, configuration = next(
+        (index, known) for index, known in reversed(raft.configurations) if index <= item.index
     )
     starts = keepers.term_starts(raft, item.index)
     raft.snapshot = Snapshot(
         index=item.index,
         term=term,
-        configuration_index=position,
+        configuration_index=configuration_index,
         configuration=configuration,
         data=item.data,
         term_starts=starts,
@@ -49,7 +49,9 @@ def on_snapshot_taken(raft: RaftState, item: SnapshotTaken) -> None:
     base = thrifty.limit_compaction(raft, _last_to_compact(raft, item))
     if base > raft.log.base_index:
         raft.log.compact(base)
-    raft.configurations = [place for place in raft.configurations if place[0] >= position]
+    raft.configurations = [
+        (index, known) for index, known in raft.configurations if index >= configuration_index
+    ]
     raft.pending_writes.replaces_all = True
 
 
@@ -120,7 +122,7 @@ def send_chunks(
         raft.send((peer,), message)
 
     if heartbeat or outgoing.probes_now:
-        send(outgoing.next_probe(), b"")
+        send(outgoing.next_probe(), data=b"")  # A probe is a message without data.
     size = config.snapshot_chunk_bytes
     window = size * config.max_inflight_messages
     while chunk := outgoing.next_chunk(size, window):
@@ -222,12 +224,11 @@ def decode(raft: RaftState, sender: NodeId, incoming: IncomingSnapshot) -> Snaps
 
 
 def _reply(raft: RaftState, sender: NodeId, message: InstallSnapshot, offset: int) -> None:
-    probe = 0 if message.data else message.offset
     reply = SnapshotReply(
         term=raft.term,
         digest=message.digest,
         offset=offset,
-        probe=probe,
+        probe=message.probe,
         read_round=message.read_round,
         memory_epoch=raft.amnesia.memory_epoch,
         recovering=raft.amnesia.recovering,

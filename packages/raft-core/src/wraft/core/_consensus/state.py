@@ -226,7 +226,7 @@ class RaftState:
         self.confirmed_reads: list[tuple[Index, RequestId]] = []
         """This member's reads, each waiting for the entry at its index to be applied."""
         self.incompatible: list[tuple[NodeId, str]] = []
-        """Peers that sent data in a newer format, with a message for the user."""
+        """Peers that sent a newer format, and keepers that were rolled back, with what to do."""
         self.accepted_upto: Index | None = None
         """The last index known to match the leader's log from this step's messages."""
         self.accepted_round = 0
@@ -242,7 +242,7 @@ class RaftState:
         if term > self.term:
             self.term = term
             self.voted_for = None
-            self.pending_writes.hard_state = True
+            self.pending_writes.hard_state_changed = True
         self.leader = leader
         if leader is not None:
             if not self.configuration.voters:
@@ -257,7 +257,7 @@ class RaftState:
         if self.leadership is not None:
             # Other members retry their proposals and requests once they know the next leader, and
             # clients retry their pending reads.
-            proposers = self.leadership.pending.values()
+            proposers = self.leadership.proposers.values()
             self.answers += [
                 Answer(request, UNKNOWN) for origin, request in proposers if origin == LOCAL
             ]
@@ -316,7 +316,7 @@ class RaftState:
         self.candidacy = None
         self.leadership = Leadership(
             term_start=self.log.last_index + 1,
-            uncommitted_bytes=self.unapplied_bytes(),
+            unapplied_bytes=self.unapplied_bytes(),
             heartbeat_deadline=self.now + self.config.heartbeat_interval,
         )
         return self.leadership
@@ -330,7 +330,7 @@ class RaftState:
     def vote_for(self, candidate: NodeId) -> None:
         """Vote in the current term, and reset the election timer."""
         self.voted_for = candidate
-        self.pending_writes.hard_state = True
+        self.pending_writes.hard_state_changed = True
         self.reset_election_timer()
 
     def reconsider_members(self) -> None:
@@ -353,7 +353,7 @@ class RaftState:
     def _idle_allowance(self) -> float:
         """Return how much longer an idle leader and its followers wait for each other."""
         is_idle = self.idleness.is_idle and self.leader is not None
-        return 2 * self.config.election_timeout if is_idle else 0.0
+        return IDLE_EXTRA_TIMEOUTS * self.config.election_timeout if is_idle else 0.0
 
     def has_other_leader(self, sender: NodeId) -> bool:
         """Whether the sender cannot be the leader of this term, because another member is."""
@@ -455,7 +455,7 @@ class RaftState:
 
     def truncate_configurations(self, index: Index) -> None:
         """Revert to the configuration before `index`, after the log was truncated there."""
-        while self.configurations[-1][0] >= index:
+        while self.configuration_index >= index:
             self.configurations.pop()
             self._use_last()
             self.uncommitted_configuration = self.configuration_index
@@ -480,7 +480,8 @@ class RaftState:
         :param durable: send it only when everything that this step changed is durable
         """
         # The end of the step corrects `after` if the step makes no write.
-        self.sends.append(Send(to, message, self.pending_writes.last_write + 1 if durable else 0))
+        after = self.pending_writes.last_write + 1 if durable else 0
+        self.sends.append(Send(to, message, after))
 
     def replies_early(self) -> bool:
         """Whether a reply that acknowledges no new entries may overtake the writes in flight.
@@ -491,7 +492,7 @@ class RaftState:
         pending = self.pending_writes
         return (
             self.storage_is_slow()
-            and not (pending.hard_state or pending.writes_hard_state)
+            and not (pending.hard_state_changed or pending.hard_state_in_flight)
             and not self.storage_hangs()
         )
 
@@ -542,6 +543,16 @@ class Candidacy(Struct):
     """A pre-candidate's election in the current term, for which votes may still arrive."""
 
 
+class WaitingRead(Struct, frozen=True, gc=False, kw_only=True):
+    """A read that waits for a quorum to acknowledge its round."""
+
+    read_round: int
+    read_index: Index
+    origin: NodeId
+    """The member that asked, or `LOCAL`."""
+    request: RequestId
+
+
 class Leadership(Struct, kw_only=True):
     """The volatile state of a leader. `RaftState.leadership` is None in every other role."""
 
@@ -552,15 +563,15 @@ class Leadership(Struct, kw_only=True):
     """How much of the log each other member has."""
     max_match_index: Index = 0
     """An upper bound on every peer's `match_index`."""
-    thrifty: FastQuorum | None = None
+    fast_quorum: FastQuorum | None = None
     """None unless new entries go to a fast quorum first (`extensions.thrifty`)."""
 
     # Proposals.
-    pending: dict[Index, tuple[NodeId, RequestId]] = {}
+    proposers: dict[Index, tuple[NodeId, RequestId]] = {}
     """Who proposed each entry that is not applied yet, or `LOCAL`."""
     proposed: set[tuple[NodeId, RequestId]] = set()
-    """The values of `pending`."""
-    uncommitted_bytes: int
+    """The values of `proposers`."""
+    unapplied_bytes: int
 
     # When messages are due.
     heartbeat_deadline: float
@@ -578,13 +589,12 @@ class Leadership(Struct, kw_only=True):
     """The latest round, which each message to a follower carries; 0 before the first."""
     round_starts: bool = False
     """The round starts in this step: every voter must get a message."""
-    waiting_reads: deque[tuple[int, Index, NodeId, RequestId]] = field(default_factory=deque)
-    """Pending reads: their round, index, origin (or `LOCAL`) and request."""
+    waiting_reads: deque[WaitingRead] = field(default_factory=deque)
 
     # Membership changes and leadership transfer (`membership.changes`, `transfer`).
     reconsider: bool = True
     """Whether to check in this step if the membership must change."""
-    change: "PendingChange | None" = None
+    pending_change: "PendingChange | None" = None
     rounds: "dict[NodeId, CatchUpRound]" = {}
     transfer: "LeadershipTransfer | None" = None
 
@@ -629,8 +639,18 @@ class LeadershipTransfer(Struct):
 # --- what is not durable yet ----------------------------------------------------------------------
 
 
+IDLE_EXTRA_TIMEOUTS: Final = 2
+"""How many more election timeouts an idle leader and its followers wait for each other."""
+
 CHECKPOINT_FACTOR: Final = 3
 """A storage may take this many times longer for a checkpoint than for another write."""
+
+
+class _WriteInFlight(Struct, gc=False):
+    id: WriteId
+    last_index: Index
+    """The last entry that is durable once this write is."""
+    started_at: float
 
 
 class PendingWrites:
@@ -652,14 +672,14 @@ class PendingWrites:
         "durable_index",
         "durable_write",
         "first_unwritten",
-        "hard_state",
+        "hard_state_changed",
+        "hard_state_in_flight",
         "last_progress",
         "last_write",
         "latency",
         "replaces_all",
         "save_deadline",
         "truncated_from",
-        "writes_hard_state",
     )
 
     def __init__(self, last_index: Index, commit_index: Index, *, now: float) -> None:
@@ -669,10 +689,10 @@ class PendingWrites:
         self.durable_write: WriteId = 0
         self.latency = 0.0
         """How many seconds the last completed write took."""
-        self.writes_hard_state = False
+        self.hard_state_in_flight = False
         """A write with a new term, vote or incarnation is in flight."""
         # The changes since the last write.
-        self.hard_state = False
+        self.hard_state_changed = False
         """The term, the vote or the incarnation changed."""
         self.first_unwritten: Index = last_index + 1
         """The first entry that no write contains."""
@@ -685,7 +705,7 @@ class PendingWrites:
         self.commit_index = commit_index
         self.save_deadline = inf
         """When a new commit index needs a write of its own; `inf` if there is none."""
-        self._in_flight: deque[tuple[WriteId, Index, float]] = deque()
+        self._in_flight: deque[_WriteInFlight] = deque()
         """Each write in flight, with the log's last index and the time at which it started."""
         self._hard_state_write: WriteId = 0
         self._newest_checkpoint: WriteId = 0
@@ -702,16 +722,16 @@ class PendingWrites:
             self.first_unwritten = index
             self.truncated_from = min(self.truncated_from or index, index)
         self.durable_index = min(self.durable_index, index - 1)
-        self._in_flight = deque(
-            (write_id, min(last, index - 1), started) for write_id, last, started in self._in_flight
-        )
+        for write in self._in_flight:
+            write.last_index = min(write.last_index, index - 1)
 
     def install(self) -> None:
         """Record that a leader's snapshot, not yet durable, has replaced the log."""
         self.replaces_all = True
         self.truncated_from = 0
         self.durable_index = 0
-        self._in_flight = deque((write, 0, at) for write, _, at in self._in_flight)
+        for write in self._in_flight:
+            write.last_index = 0
 
     def start_write(
         self, last_index: Index, commit_index: Index, configuration_index: Index, now: float
@@ -721,16 +741,16 @@ class PendingWrites:
         if self.replaces_all:
             self._newest_checkpoint = self.last_write
             self.replaces_all = False
-        if self.hard_state:
+        if self.hard_state_changed:
             self._hard_state_write = self.last_write
-            self.hard_state = False
-            self.writes_hard_state = True
+            self.hard_state_changed = False
+            self.hard_state_in_flight = True
         self.commit_index = commit_index
         self.configuration_index = configuration_index
         self.save_deadline = inf
         if not self._in_flight:
             self.last_progress = now
-        self._in_flight.append((self.last_write, last_index, now))
+        self._in_flight.append(_WriteInFlight(self.last_write, last_index, now))
         self.first_unwritten = last_index + 1
         self.truncated_from = 0
 
@@ -738,18 +758,18 @@ class PendingWrites:
         """Record that this write, and so every earlier one, is durable."""
         self.last_progress = now
         self.durable_write = write_id
-        self.writes_hard_state = self._hard_state_write > write_id
+        self.hard_state_in_flight = self._hard_state_write > write_id
         writes = self._in_flight
-        while writes and writes[0][0] <= write_id:
-            _, self.durable_index, started = writes.popleft()
-            self.latency = now - started
+        while writes and writes[0].id <= write_id:
+            write = writes.popleft()
+            self.durable_index = write.last_index
+            self.latency = now - write.started_at
 
     def waiting_time(self, now: float) -> float:
         """Return how many seconds the oldest write has been in flight, or 0 if there is none."""
         if not self._in_flight:
             return 0.0
-        _, _, started = self._in_flight[0]
-        return now - started
+        return now - self._in_flight[0].started_at
 
     def is_stalled(self, now: float, timeout: float) -> bool:
         """Whether writes are in flight and none has become durable for `timeout` seconds.
@@ -758,7 +778,6 @@ class PendingWrites:
         """
         if not self._in_flight:
             return False
-        oldest_write, _, _ = self._in_flight[0]
-        if oldest_write <= self._newest_checkpoint:
+        if self._in_flight[0].id <= self._newest_checkpoint:
             timeout *= CHECKPOINT_FACTOR
         return now - self.last_progress >= timeout

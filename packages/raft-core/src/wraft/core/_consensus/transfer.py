@@ -39,7 +39,7 @@ def on_request(
         _reply(raft, origin, request, REFUSED, "no other voter is connected")
     elif target not in raft.configuration.electable:
         _reply(raft, origin, request, REFUSED, f"{target} is not a voter")
-    elif not releases.may_lead(raft, target):
+    elif not releases.can_apply(raft, target):
         reason = f"{target} cannot apply the log: update it first"
         _reply(raft, origin, request, REFUSED, reason)
     else:
@@ -98,7 +98,7 @@ def advance(
     progress = leadership.progress.get(transfer.target)
     if progress is None or transfer.target not in raft.configuration.electable:
         _abort(raft, leadership, transfer, "it is no longer a voter")
-    elif not releases.may_lead(raft, transfer.target):
+    elif not releases.can_apply(raft, transfer.target):
         _abort(raft, leadership, transfer, "it cannot apply the log")
     elif raft.now >= transfer.deadline:
         _abort(raft, leadership, transfer, "it was not elected in time")
@@ -116,12 +116,12 @@ def _abort(raft: RaftState, leadership: Leadership, transfer: LeadershipTransfer
     if request is not None:
         reason = f"{transfer.target} did not become leader: {why}"
         _reply(raft, transfer.origin, request, REFUSED, reason)
-    elif should_hand_over(raft) and releases.may_lead(raft, transfer.target):
+    elif should_hand_over(raft) and releases.can_apply(raft, transfer.target):
         raft.become_follower(raft.term, None)
 
 
 def step_down(raft: RaftState, leadership: Leadership) -> None:
-    """Step down because this member is about to stop. The best successor starts an election."""
+    """Tell the best successor to campaign, and step down. Do nothing if there is none."""
     target = best_successor(raft, leadership)
     if target is not None:
         raft.send((target,), TimeoutNow(raft.term))
@@ -139,7 +139,10 @@ def best_successor(raft: RaftState, leadership: Leadership) -> NodeId | None:
         if peer in raft.configuration.electable
         and peer in raft.connected
         and peer not in raft.amnesia.recovering_members
-        and releases.may_lead(raft, peer)
+        and releases.can_apply(raft, peer)
         and progress.match_index >= raft.commit_index
     ]
-    return max(candidates)[2] if candidates else None
+    if not candidates:
+        return None
+    _, _, best = max(candidates)
+    return best

@@ -59,7 +59,7 @@ class Applier(Struct, frozen=True):
     def apply(
         self, entries: Sequence[Entry], proposers: Mapping[Index, tuple[NodeId, RequestId]]
     ) -> None:
-        """Apply entries. `proposers` is `Output.resolved`."""
+        """Apply entries, and send their results to `proposers` (see `Output.proposers`)."""
         remote: list[tuple[NodeId, Answer]] = []
         for entry in entries:
             try:

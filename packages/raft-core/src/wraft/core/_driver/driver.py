@@ -773,7 +773,7 @@ class Driver:
         if 0 < corruption.stop_at <= self.raft.applied_index:
             entries = self._apply_until_digest(out)
         if self.health.blocked is None:
-            self._applier.apply(entries, out.resolved)
+            self._applier.apply(entries, out.proposers)
         if programs.active is not programs.own:
             self._applier.prepare_switch(self.raft)
         if self.health.blocked is not None:
@@ -807,7 +807,7 @@ class Driver:
         if count < (1 if out.install is None else 0):
             return out.apply
         if self.health.blocked is None:
-            self._applier.apply(out.apply[:count], out.resolved)
+            self._applier.apply(out.apply[:count], out.proposers)
         self.corruption.on_reached(index)
         return out.apply[count:]
 

@@ -13,7 +13,7 @@ from msgspec import Struct
 
 from wraft.core._consensus.effects import OperationRequested
 from wraft.core._driver.timer_queue import Timed
-from wraft.core._types import Index, NodeId
+from wraft.core._types import ANY_INDEX, Index, NodeId
 from wraft.core._wire.messages import (
     DONE,
     NO_LEADER,
@@ -41,7 +41,7 @@ class _Pending(Struct):
     done: OperationDone
     change: MembersChange | None = None
     expected_change: str = ""
-    expected_index: Index = 0
+    expected_index: Index = ANY_INDEX
     to: NodeId | None = None
     leader_before: NodeId | None = None
     retry_at: float = inf
@@ -81,7 +81,7 @@ class Operations(Timed):
         """Start a membership change. Return its name, and the input for the next step.
 
         :param known: the latest change that this member knows
-        :param expected_index: the index of the configuration to change, or 0 for any
+        :param expected_index: the index of the configuration to change, or `ANY_INDEX`
         """
         return self._add(_Pending(now + timeout, done, change, known, expected_index), now)
 
@@ -118,7 +118,7 @@ class Operations(Timed):
             elif reply.status == REFUSED:
                 self._end(reply.name, OperationRefused(reply.reason))
             elif reply.status == STALE and reply.attempt == item.attempt:
-                if item.expected_index or item.unanswered:
+                if item.expected_index != ANY_INDEX or item.unanswered:
                     self._end(reply.name, _stale_error(item, reply.reason))
                 else:
                     item.expected_change = reply.change

@@ -12,7 +12,7 @@ from wraft.core._consensus.membership.other_clusters import (
     are_separate,
     check_app,
     own_header,
-    why_refused,
+    why_incompatible,
 )
 from wraft.core._consensus.state import RaftState
 from wraft.core._driver.dropped_messages import DroppedMessages
@@ -106,7 +106,7 @@ class PeerHeaders:
         self._received[peer] = header
         if header != known:
             self._put(HeaderReceived(peer, header))
-        if why_refused(own, header):
+        if why_incompatible(own, header):
             if header.cluster and not own.cluster:
                 check_app(_CLUSTER, header, own)
             if own.cluster and not header.cluster:
@@ -116,7 +116,7 @@ class PeerHeaders:
             self._on_other_cluster(peer, header, decode_any_message(payload))
             return None
         self.other_clusters.pop(peer, None)
-        refusal = None if is_keeper(peer) else why_refused(own, header)
+        refusal = None if is_keeper(peer) else why_incompatible(own, header)
         if refusal is not None:
             self._dropped.count += 1
             self._dropped.add_incompatible(peer, refusal)

@@ -13,7 +13,7 @@ from typing import Final, TypeAlias
 from msgspec import Struct
 
 from wraft.core._commands import Outcome
-from wraft.core._config import MAX_PENDING, MAX_PROPOSAL_BYTES, MAX_UNCOMMITTED_BYTES, Config
+from wraft.core._config import MAX_PENDING, MAX_PROPOSAL_BYTES, MAX_UNAPPLIED_BYTES, Config
 from wraft.core._consensus.effects import Proposed
 from wraft.core._driver.timer_queue import Timed
 from wraft.core._release import Converter
@@ -180,8 +180,8 @@ class Proposals(Timed):
         """The member's `Throttle.window`. It cannot split batches, so they must be small."""
         self._retry_interval = config.retry_interval
         self._limit = MAX_PENDING
-        self._max_bytes = MAX_UNCOMMITTED_BYTES
-        """A leader accepts no more uncommitted bytes anyway."""
+        self._max_bytes = MAX_UNAPPLIED_BYTES
+        """A leader accepts no more unapplied bytes anyway."""
         self._batch_bytes = max_batch_bytes(config, sender)
         """A larger command is proposed alone."""
         self.pending: dict[RequestId, _Pending] = {}

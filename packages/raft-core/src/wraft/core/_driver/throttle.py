@@ -15,7 +15,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from wraft.core._config import MAX_PENDING, MAX_UNCOMMITTED_BYTES
+from wraft.core._config import MAX_PENDING, MAX_UNAPPLIED_BYTES
 from wraft.core._consensus.effects import Input, Proposed
 from wraft.core._driver.timer_queue import Timed
 from wraft.core._state_machine import decode_session_commands
@@ -133,9 +133,7 @@ class Throttle(Timed):
             in_flight[oldest] = _InFlight(queued.commands, now + _LOST_AFTER)
             room -= queued.commands
             admitted += queued.attempts
-        while (
-            self._queued_commands > self._max_queued or self._queued_bytes > MAX_UNCOMMITTED_BYTES
-        ):
+        while self._queued_commands > self._max_queued or self._queued_bytes > MAX_UNAPPLIED_BYTES:
             newest = next(reversed(self._queue))
             queued = self._dequeue(newest)
             self._reject([Answer(newest, OVERLOADED)] * len(queued.attempts))

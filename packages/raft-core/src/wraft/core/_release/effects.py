@@ -129,10 +129,12 @@ def find_effects(files: Mapping[str, str], state: str) -> list[Effect]:
     :param files: the source of each module, by its path
     :param state: the name of the State's class
     """
-    return sorted(_Search(files, state).run(), key=lambda found: (found.path, found.node.lineno))
+    return sorted(
+        _EffectSearch(files, state).run(), key=lambda found: (found.path, found.node.lineno)
+    )
 
 
-class _Search:
+class _EffectSearch:
     def __init__(self, files: Mapping[str, str], state: str) -> None:
         self._imports: dict[str, dict[str, str]] = {}
         self._pending: list[_Place] = []

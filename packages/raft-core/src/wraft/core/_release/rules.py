@@ -134,7 +134,7 @@ def _forbidden_uses(kind: type, code: Code) -> Iterator[Problem]:
     """Yield a problem for each thing that the code of this State must not use."""
     has_own_snapshot = issubclass(kind, SnapshotState)
     for path, text in code.files.items():
-        for use in _Search(text, functions_may_read=has_own_snapshot).lines:
+        for use in _UseSearch(text, functions_may_read=has_own_snapshot).lines:
             message = use.message.format(state=kind.__name__, name=use.name)
             yield Problem(kind, "", message, _place_in_source(kind, path, use))
 
@@ -143,11 +143,11 @@ def _place_in_source(kind: type, path: str, use: _Use) -> str:
     sources = sources_of(kind)
     if sources is None or (file := sources.file_of(module_of(path))) is None:
         return path
-    line = _Search(sources.read(file), functions_may_read=False).lines.get(use)
+    line = _UseSearch(sources.read(file), functions_may_read=False).lines.get(use)
     return f"{file}:{line}" if line else str(file)
 
 
-class _Search:
+class _UseSearch:
     """Searches one module.
 
     :param functions_may_read: allow files outside of commands, since a library may save to one

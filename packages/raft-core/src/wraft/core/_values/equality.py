@@ -63,18 +63,18 @@ class Difference(NamedTuple):
     )
 
 
-def state_difference(one: Any, other: Any) -> str | None:
+def state_difference(left: Any, right: Any) -> str | None:
     """Return the first difference between two States in words, or None.
 
     A State with its own `snapshot` may hold caches that it does not save, so equal snapshots
     suffice. Unequal ones prove nothing, because they may list a set in any order.
     """
-    kind = type(one)
-    if isinstance(one, SnapshotState):
-        ours, theirs = (isolated(kind, state.snapshot)() for state in (one, other))
+    kind = type(left)
+    if isinstance(left, SnapshotState):
+        ours, theirs = (isolated(kind, state.snapshot)() for state in (left, right))
         if ours == theirs:
             return None
-    return difference(one, other, kind.__name__)
+    return difference(left, right, kind.__name__)
 
 
 def differing_fields(state: Any, original: Any, meter: ProgressMeter = _UNMETERED) -> list[str]:
@@ -100,22 +100,22 @@ def _has_changed(original: object, value: object, meter: ProgressMeter) -> bool:
 
 
 def compare_alike(
-    one: ComparedState, other: ComparedState, meter: ProgressMeter = _UNMETERED
+    left: ComparedState, right: ComparedState, meter: ProgressMeter = _UNMETERED
 ) -> bool:
     """Whether two States that define `compared` would have the same digest."""
-    ours, theirs = (isolated(type(state), state.compared)() for state in (one, other))
+    ours, theirs = (isolated(type(state), state.compared)() for state in (left, right))
     return encode_canonical(ours, meter) == encode_canonical(theirs, meter)
 
 
-def difference(one: Any, other: Any, name: str) -> str | None:
+def difference(left: Any, right: Any, name: str) -> str | None:
     """Return the first difference of any kind in words, or None."""
-    found = find_difference(one, other, name)
+    found = find_difference(left, right, name)
     return None if found is None else found.text
 
 
 def find_difference(
-    one: Any,
-    other: Any,
+    left: Any,
+    right: Any,
     name: str,
     allows: Callable[[type, type], bool] | None = None,
     *,
@@ -129,76 +129,76 @@ def find_difference(
 
     :param name: what to call the values
     :param allows: whether a value may change from one type to another
-    :param unshared: also report a mutable object that occurs twice in `one`
+    :param unshared: also report a mutable object that occurs twice in `left`
     """
-    todo = [_Column([one], [other], lambda _: name)]
-    seen: set[int] = set()  # The mutable objects in `one`, to notice any that occur twice.
+    todo = [_Column([left], [right], lambda _: name)]
+    seen: set[int] = set()  # The mutable objects in `left`, to notice any that occur twice.
     compared: set[tuple[int, int]] = set()  # Pairs of such objects, so that cycles end.
     visited: list[_Column] = []
     while todo:
         column = todo.pop()
-        if not column.ones:
+        if not column.lefts:
             continue
-        meter.add(len(column.ones))
-        kinds, other_kinds = set(map(type, column.ones)), set(map(type, column.others))
+        meter.add(len(column.lefts))
+        kinds, other_kinds = set(map(type, column.lefts)), set(map(type, column.rights))
         if len(kinds) > 1 or len(other_kinds) > 1:
             todo += _split(column, is_simple=kinds <= SIMPLE)
             continue
         kind, other_kind = kinds.pop(), other_kinds.pop()
         if kind is not other_kind and not (allows and allows(kind, other_kind)):
             return _other_type(column)
-        if kind is other_kind and kind in SIMPLE and column.ones == column.others:
+        if kind is other_kind and kind in SIMPLE and column.lefts == column.rights:
             continue
         if unshared and is_mutable(kind):
             visited.append(column)
-        if is_mutable(kind) and (place := _find_seen(column.ones, seen)) is not None:
+        if is_mutable(kind) and (place := _find_seen(column.lefts, seen)) is not None:
             if unshared:
-                return _stored_twice(column.ones[place], visited)
+                return _stored_twice(column.lefts[place], visited)
             column = _without_repeats(column, compared)
         for part in _compare(column, kind, other_kind, meter):
             if isinstance(part, Difference):
                 return part
             todo.append(part)
-            meter.add(len(part.ones))
+            meter.add(len(part.lefts))
     return None
 
 
 class _Column(NamedTuple):
     """Values that are still to be compared, each with its counterpart at the same index."""
 
-    ones: list[Any]
-    others: list[Any]
+    lefts: list[Any]
+    rights: list[Any]
     name: Callable[[int], str]
     """Returns the path of the value at an index."""
     hook: type | None = None
     """The nearest enclosing class with a `__post_init__`."""
 
     def select(self, places: list[int]) -> "_Column":
-        ones = [self.ones[place] for place in places]
-        others = [self.others[place] for place in places]
-        return _Column(ones, others, lambda place: self.name(places[place]), self.hook)
+        lefts = [self.lefts[place] for place in places]
+        rights = [self.rights[place] for place in places]
+        return _Column(lefts, rights, lambda place: self.name(places[place]), self.hook)
 
     def field(self, name: str) -> "_Column":
         get = attrgetter(name)
-        ones, others = list(map(get, self.ones)), list(map(get, self.others))
-        hook = type(self.ones[0]) if hasattr(self.ones[0], "__post_init__") else self.hook
-        return _Column(ones, others, lambda place: f"{self.name(place)}.{name}", hook)
+        lefts, rights = list(map(get, self.lefts)), list(map(get, self.rights))
+        hook = type(self.lefts[0]) if hasattr(self.lefts[0], "__post_init__") else self.hook
+        return _Column(lefts, rights, lambda place: f"{self.name(place)}.{name}", hook)
 
-    def items(self, ones: Iterable[Any], others: Iterable[Any], label: str) -> "_Column":
+    def items(self, lefts: Iterable[Any], rights: Iterable[Any], label: str) -> "_Column":
         """Return a column of these collections' parts. `label` gets the path and the key."""
 
         def name(place: int) -> str:
-            ends = list(accumulate(map(len, self.ones), initial=0))
+            ends = list(accumulate(map(len, self.lefts), initial=0))
             owner = bisect_right(ends, place) - 1
-            key, parent = place - ends[owner], self.ones[owner]
+            key, parent = place - ends[owner], self.lefts[owner]
             key = list(parent)[key] if isinstance(parent, dict) else key
             return label.format(self.name(owner), _short(key))
 
-        return _Column(list(ones), list(others), name, self.hook)
+        return _Column(list(lefts), list(rights), name, self.hook)
 
     def differs_at(self, place: int) -> Difference:
-        one, other = _short(self.ones[place]), _short(self.others[place])
-        found = Difference(f"{self.name(place)} is {one}, but {other}")
+        left, right = _short(self.lefts[place]), _short(self.rights[place])
+        found = Difference(f"{self.name(place)} is {left}, but {right}")
         if self.hook is None:
             return found
         return found._replace(
@@ -209,8 +209,8 @@ class _Column(NamedTuple):
 
 def _split(column: _Column, *, is_simple: bool) -> list[_Column]:
     """Return a column for each pair of types."""
-    kinds, other_kinds = list(map(type, column.ones)), list(map(type, column.others))
-    if is_simple and kinds == other_kinds and column.ones == column.others:
+    kinds, other_kinds = list(map(type, column.lefts)), list(map(type, column.rights))
+    if is_simple and kinds == other_kinds and column.lefts == column.rights:
         return []
     places = defaultdict(list)
     for place, pair in enumerate(zip(kinds, other_kinds, strict=True)):
@@ -219,7 +219,7 @@ def _split(column: _Column, *, is_simple: bool) -> list[_Column]:
 
 
 def _other_type(column: _Column) -> Difference:
-    kind, other = type(column.ones[0]), type(column.others[0])
+    kind, other = type(column.lefts[0]), type(column.rights[0])
     if not (has_fields(kind) or issubclass(kind, dict | list | tuple)):
         return column._replace(hook=None).differs_at(0)
     found = Difference(f"{column.name(0)} is a {kind.__name__}, but a {other.__name__}")
@@ -235,7 +235,7 @@ def _stored_twice(value: object, columns: list[_Column]) -> Difference:
     places = (
         column.name(index)
         for column in columns
-        for index, other in enumerate(column.ones)
+        for index, other in enumerate(column.lefts)
         if other is value
     )
     return Difference(
@@ -261,7 +261,7 @@ def _find_seen(values: list[Any], seen: set[int]) -> int | None:
 def _without_repeats(column: _Column, compared: set[tuple[int, int]]) -> _Column:
     """Keep only the pairs that are new to `compared`, so that a cycle ends."""
     places = []
-    for place, pair in enumerate(zip(map(id, column.ones), map(id, column.others), strict=True)):
+    for place, pair in enumerate(zip(map(id, column.lefts), map(id, column.rights), strict=True)):
         if pair not in compared:
             compared.add(pair)
             places.append(place)
@@ -272,9 +272,9 @@ def _compare(
     column: _Column, kind: type, other_kind: type, meter: ProgressMeter
 ) -> Iterator[_Column | Difference]:
     """Yield the differences between values of these types, and the columns of their parts."""
-    if not column.ones:
+    if not column.lefts:
         return
-    if callable(column.ones[0]) and not (has_fields(kind) or issubclass(kind, Enum)):
+    if callable(column.lefts[0]) and not (has_fields(kind) or issubclass(kind, Enum)):
         return
     if has_fields(kind) or is_ordinary_class(kind):
         yield from _compare_attributes(column, field_names(kind) if has_fields(kind) else ())
@@ -286,11 +286,11 @@ def _compare(
 
 def _compare_attributes(column: _Column, names: tuple[str, ...]) -> Iterator[_Column | Difference]:
     yield from map(column.field, reversed(names))
-    if not hasattr(column.ones[0], "__dict__"):
+    if not hasattr(column.lefts[0], "__dict__"):
         return
-    for name in sorted(set(chain.from_iterable(map(vars, column.ones))).difference(names)):
-        having = column.select([n for n, own in enumerate(column.ones) if name in vars(own)])
-        for place, other in enumerate(having.others):
+    for name in sorted(set(chain.from_iterable(map(vars, column.lefts))).difference(names)):
+        having = column.select([n for n, own in enumerate(column.lefts) if name in vars(own)])
+        for place, other in enumerate(having.rights):
             if getattr(other, name, _MISSING) is _MISSING:
                 text = f"{having.name(place)}.{name} is not a field, so it is missing"
                 yield Difference(text, "Make it a field")
@@ -300,55 +300,57 @@ def _compare_attributes(column: _Column, names: tuple[str, ...]) -> Iterator[_Co
 def _compare_items(
     column: _Column, kind: type, other_kind: type, meter: ProgressMeter
 ) -> Iterator[_Column | Difference]:
-    ones, others = column.ones, column.others
-    if list(map(len, ones)) != list(map(len, others)):
-        yield column.differs_at(next(n for n, own in enumerate(ones) if len(own) != len(others[n])))
+    lefts, rights = column.lefts, column.rights
+    if list(map(len, lefts)) != list(map(len, rights)):
+        yield column.differs_at(
+            next(n for n, own in enumerate(lefts) if len(own) != len(rights[n]))
+        )
     elif issubclass(kind, dict):
-        keys, values = columns_of(kind, ones)
-        other_keys, other_values = columns_of(other_kind, others)
+        keys, values = columns_of(kind, lefts)
+        other_keys, other_values = columns_of(other_kind, rights)
         yield column.items(values, other_values, "{}[{}]")
         yield column.items(keys, other_keys, "a key of {}")
     elif issubclass(other_kind, set | frozenset):
         ours: list[Any] = []
         theirs: list[Any] = []
-        for own, other in zip(ones, others, strict=True):
-            items, other_items = _pair_items(own, other)
+        for left, right in zip(lefts, rights, strict=True):
+            items, other_items = _pair_items(left, right)
             ours += items
             theirs += other_items
             meter.add(len(items) + 1)
         yield column.items(ours, theirs, "an item of {}")
     else:
-        yield column.items(chain.from_iterable(ones), chain.from_iterable(others), "{}[{}]")
+        yield column.items(chain.from_iterable(lefts), chain.from_iterable(rights), "{}[{}]")
 
 
-def _pair_items(one: Any, other: Any) -> tuple[list[Any], list[Any]]:
+def _pair_items(left: Any, right: Any) -> tuple[list[Any], list[Any]]:
     """Order the items of two sets alike."""
-    counterparts = {item: item for item in other}
+    counterparts = {item: item for item in right}
     try:
-        return list(one), [counterparts[item] for item in one]
+        return list(left), [counterparts[item] for item in left]
     except (KeyError, TypeError):
         with suppress(TypeError, ValueError, OverflowError):
-            return sorted(one, key=encode_canonical), sorted(other, key=encode_canonical)
-        return list(one), list(other)
+            return sorted(left, key=encode_canonical), sorted(right, key=encode_canonical)
+        return list(left), list(right)
 
 
 def _compare_scalars(column: _Column, kind: type) -> Iterator[Difference]:
-    ones, others = column.ones, column.others
+    lefts, rights = column.lefts, column.rights
     if issubclass(kind, Decimal):  # 1.0 is not 1.00, and a signalling NaN cannot be compared.
-        ones, others = list(map(str, ones)), list(map(str, others))
+        lefts, rights = list(map(str, lefts)), list(map(str, rights))
     if issubclass(kind, datetime | time):
         yield from _compare_zones(column.field("tzinfo"), column.name)
-    if ones == others:
+    if lefts == rights:
         return
-    for place, (own, other) in enumerate(zip(ones, others, strict=True)):
-        if own != other and not (own != own and other != other):  # noqa: PLR0124 - NaN
+    for place, (left, right) in enumerate(zip(lefts, rights, strict=True)):
+        if left != right and not (left != left and right != right):  # noqa: PLR0124 - NaN
             yield column.differs_at(place)
 
 
 def _compare_zones(zones: _Column, name: Callable[[int], str]) -> Iterator[Difference]:
-    if zones.ones == zones.others:
+    if zones.lefts == zones.rights:
         return
-    for place, (zone, other) in enumerate(zip(zones.ones, zones.others, strict=True)):
+    for place, (zone, other) in enumerate(zip(zones.lefts, zones.rights, strict=True)):
         if not _have_same_offset(zone, other):
             yield Difference(
                 f"{name(place)} is in the time zone {zone}, but in {other}",

@@ -76,156 +76,163 @@ def repair(
 
 
 class _Repair:
-    """One repair. `one` is always a part of the target, and `other` a part of the source."""
+    """One repair. Its methods take corresponding parts of the target and the source."""
 
     def __init__(self, meter: ProgressMeter, on_progress: Callable[[], None]) -> None:
         self._on_progress = on_progress
         self._meter = meter
 
-    def repair_fields(self, one: Any, other: Any, depth: int) -> None:
-        for name in field_names(type(other)):
-            ones, others = [getattr(one, name, ...)], [getattr(other, name)]
-            if not self._repair_in_place(ones, others, depth):
-                field_setter(type(one))(one, name, self._copy(others)[0])
+    def repair_fields(self, target: Any, source: Any, depth: int) -> None:
+        for name in field_names(type(source)):
+            targets, sources = [getattr(target, name, ...)], [getattr(source, name)]
+            if not self._repair_in_place(targets, sources, depth):
+                field_setter(type(target))(target, name, self._copy(sources)[0])
 
-    def _repair_in_place(self, ones: list[Any], others: list[Any], depth: int) -> bool:
-        """Return whether the slices are the same now. If not, `ones` must be replaced."""
-        kind = type(others[0])
-        is_single = len(ones) == 1 and type(ones[0]) is kind
-        if not is_single or depth >= _MAX_DEPTH or _has_shared(ones) or _has_shared(others):
-            return self._can_keep(ones, others)
-        is_long = kind in (list, dict) and len(others[0]) > _SLICE
-        if not is_long and self._can_keep(ones, others):
+    def _repair_in_place(self, targets: list[Any], sources: list[Any], depth: int) -> bool:
+        """Return whether the slices are the same now. If not, `targets` must be replaced."""
+        kind = type(sources[0])
+        is_single = len(targets) == 1 and type(targets[0]) is kind
+        if not is_single or depth >= _MAX_DEPTH or _has_shared(targets) or _has_shared(sources):
+            return self._can_keep(targets, sources)
+        is_long = kind in (list, dict) and len(sources[0]) > _SLICE
+        if not is_long and self._can_keep(targets, sources):
             return True
         if kind is list:
-            self._repair_list(ones[0], others[0], depth + 1)
+            self._repair_list(targets[0], sources[0], depth + 1)
         elif kind is dict:
-            self._repair_dict(ones[0], others[0], depth + 1)
-        elif has_only_fields(kind, ones + others) and is_mutable(kind):
-            self.repair_fields(ones[0], others[0], depth + 1)
+            self._repair_dict(targets[0], sources[0], depth + 1)
+        elif has_only_fields(kind, targets + sources) and is_mutable(kind):
+            self.repair_fields(targets[0], sources[0], depth + 1)
         else:
             return False
         return True
 
-    def _repair_list(self, one: list[Any], other: list[Any], depth: int) -> None:
-        size = _slice_size(other)
-        for start in range(0, len(other), size):
-            part = slice(start, min(start + size, len(other)))
-            if surplus := len(one) - len(other):
-                if self._can_keep(one[part], other[part]):
+    def _repair_list(self, target: list[Any], source: list[Any], depth: int) -> None:
+        size = _slice_size(source)
+        for start in range(0, len(source), size):
+            part = slice(start, min(start + size, len(source)))
+            if surplus := len(target) - len(source):
+                if self._can_keep(target[part], source[part]):
                     continue
                 # Items were probably inserted or removed here, so this aligns the rest.
-                one[start : start + max(surplus, 0)] = [None] * -surplus
-            if not self._repair_in_place(one[part], other[part], depth):
-                one[part] = self._copy(other[part])
-        del one[len(other) :]
+                target[start : start + max(surplus, 0)] = [None] * -surplus
+            if not self._repair_in_place(target[part], source[part], depth):
+                target[part] = self._copy(source[part])
+        del target[len(source) :]
 
-    def _repair_dict(self, one: dict[Any, Any], other: dict[Any, Any], depth: int) -> None:
-        while len(one) > len(other):  # New keys come last.
-            one.popitem()
-        if len(one) < len(other) or not self._can_keep_columns(one, other):
-            self._use_keys(one, other)
-        size = _slice_size(other)
-        columns = (slices(column, size) for column in (other, one.values(), other.values()))
-        for keys, ones, others in zip(*columns, strict=True):
-            if not self._repair_in_place(ones, others, depth):
-                one.update(zip(keys, self._copy(others), strict=True))
+    def _repair_dict(self, target: dict[Any, Any], source: dict[Any, Any], depth: int) -> None:
+        while len(target) > len(source):  # New keys come last.
+            target.popitem()
+        if len(target) < len(source) or not self._can_keep_columns(target, source):
+            self._use_keys(target, source)
+        size = _slice_size(source)
+        columns = (slices(column, size) for column in (source, target.values(), source.values()))
+        for keys, targets, sources in zip(*columns, strict=True):
+            if not self._repair_in_place(targets, sources, depth):
+                target.update(zip(keys, self._copy(sources), strict=True))
 
-    def _copy(self, others: list[Any]) -> list[Any]:
-        self._require_unshared(others)
-        return copy_of(others, self._on_progress)
+    def _copy(self, sources: list[Any]) -> list[Any]:
+        self._require_unshared(sources)
+        return copy_of(sources, self._on_progress)
 
-    def _require_unshared(self, others: list[Any]) -> None:
-        self._meter.add(len(others) + _FEW)
-        kinds = [kind for kind in set(map(type, others)) if not is_atomic(kind)]
-        if kinds and _has_shared(others):
+    def _require_unshared(self, sources: list[Any]) -> None:
+        self._meter.add(len(sources) + _FEW)
+        kinds = [kind for kind in set(map(type, sources)) if not is_atomic(kind)]
+        if kinds and _has_shared(sources):
             raise _SharedInSource
         for kind in kinds:
-            for column in columns_of(kind, of_class(kind, others), hashed=False):
+            for column in columns_of(kind, of_class(kind, sources), hashed=False):
                 for part in slices(column, _SLICE):
                     self._require_unshared(part)
 
     def _can_keep_columns(
-        self, ones: Iterable[Any], others: Iterable[Any], *, encode_alike: bool = False
+        self, targets: Iterable[Any], sources: Iterable[Any], *, encode_alike: bool = False
     ) -> bool:
-        for pair in zip(slices(ones, _SLICE), slices(others, _SLICE), strict=True):
+        for pair in zip(slices(targets, _SLICE), slices(sources, _SLICE), strict=True):
             if not self._can_keep(pair[0], pair[1], encode_alike=encode_alike):
                 return False
         return True
 
-    def _can_keep(self, ones: list[Any], others: list[Any], *, encode_alike: bool = False) -> bool:
-        """Whether `ones` is as good as a fresh copy of `others`. When in doubt, it is not."""
-        self._meter.add(len(others) + _FEW)
-        types = list(map(type, others))
-        if types != list(map(type, ones)):
+    def _can_keep(
+        self, targets: list[Any], sources: list[Any], *, encode_alike: bool = False
+    ) -> bool:
+        """Whether `targets` is as good as a fresh copy of `sources`. When in doubt, it is not."""
+        self._meter.add(len(sources) + _FEW)
+        types = list(map(type, sources))
+        if types != list(map(type, targets)):
             return False
         is_uniform = types.count(types[0]) == len(types)  # faster than hashing them
         kinds = {types[0]} if is_uniform else set(types)
         if encode_alike and kinds <= SIMPLE:
             return True
-        if not all(map(is_atomic, kinds)) and (_has_shared(ones) or _has_shared(others)):
+        if not all(map(is_atomic, kinds)) and (_has_shared(targets) or _has_shared(sources)):
             return False
         if is_uniform:
-            return self._can_keep_of_kind(ones, others, encode_alike=encode_alike)
+            return self._can_keep_of_kind(targets, sources, encode_alike=encode_alike)
         for kind in kinds:
-            ours, theirs = of_class(kind, ones), of_class(kind, others)
+            ours, theirs = of_class(kind, targets), of_class(kind, sources)
             if not self._can_keep_of_kind(ours, theirs, encode_alike=encode_alike):
                 return False
         return True
 
-    def _can_keep_of_kind(self, ones: list[Any], others: list[Any], *, encode_alike: bool) -> bool:
-        kind = type(others[0])
+    def _can_keep_of_kind(
+        self, targets: list[Any], sources: list[Any], *, encode_alike: bool
+    ) -> bool:
+        kind = type(sources[0])
         if kind in (set, frozenset):
-            return self._can_keep_sets(ones, others)
+            return self._can_keep_sets(targets, sources)
         if kind in (list, dict) or issubclass(kind, tuple):
-            if not encode_alike and list(map(len, ones)) != list(map(len, others)):
+            if not encode_alike and list(map(len, targets)) != list(map(len, sources)):
                 return False
-        elif not (has_only_fields(kind, ones) and has_only_fields(kind, others)):
-            return _can_keep_scalars(kind, ones, others)
-        if not encode_alike and len(ones) >= _FEW:  # This settles all simple fields in one call.
+        elif not (has_only_fields(kind, targets) and has_only_fields(kind, sources)):
+            return _can_keep_scalars(kind, targets, sources)
+        if not encode_alike and len(targets) >= _FEW:  # This settles all simple fields in one call.
             with suppress(Exception):  # The user's values.
-                encode_alike = encode(ones) == encode(others)
+                encode_alike = encode(targets) == encode(sources)
         names = _fields_that_are_not_simple if encode_alike else field_names
-        ours, theirs = columns_of(kind, ones, names=names), columns_of(kind, others, names=names)
+        ours, theirs = (
+            columns_of(kind, targets, names=names),
+            columns_of(kind, sources, names=names),
+        )
         try:
-            for own, other in zip(ours, theirs, strict=True):
-                if not self._can_keep_columns(own, other, encode_alike=encode_alike):
+            for own, source in zip(ours, theirs, strict=True):
+                if not self._can_keep_columns(own, source, encode_alike=encode_alike):
                     return False
         except AttributeError:  # A field was deleted.
             return False
         return True
 
-    def _can_keep_sets(self, ones: list[Any], others: list[Any]) -> bool:
+    def _can_keep_sets(self, targets: list[Any], sources: list[Any]) -> bool:
         """`==` would send no heartbeats, and would take `{1}` for `{True}`."""
-        if list(map(len, ones)) != list(map(len, others)):
+        if list(map(len, targets)) != list(map(len, sources)):
             return False
-        if self._can_keep_columns(chain(*ones), chain(*others)):
+        if self._can_keep_columns(chain(*targets), chain(*sources)):
             return True
-        ordered = chain.from_iterable(map(self._in_order_of, others, ones))
-        return self._can_keep_columns(ordered, chain(*others))
+        ordered = chain.from_iterable(map(self._in_order_of, sources, targets))
+        return self._can_keep_columns(ordered, chain(*sources))
 
-    def _in_order_of(self, other: set[Any], one: set[Any]) -> Iterator[Any]:
-        members = dict(zip(one, metered(one, self._on_progress), strict=True))
-        return map(members.get, other, repeat(...))
+    def _in_order_of(self, source: set[Any], target: set[Any]) -> Iterator[Any]:
+        members = dict(zip(target, metered(target, self._on_progress), strict=True))
+        return map(members.get, source, repeat(...))
 
-    def _use_keys(self, one: dict[Any, Any], other: dict[Any, Any]) -> None:
-        """Give `one` the keys of `other`, in their order. A missing value becomes None."""
-        values = list(map(one.get, metered(other, self._on_progress)))
-        one.clear()
-        one.update(zip(other, metered(values, self._on_progress), strict=True))
+    def _use_keys(self, target: dict[Any, Any], source: dict[Any, Any]) -> None:
+        """Give `target` the keys of `source`, in their order. A missing value becomes None."""
+        values = list(map(target.get, metered(source, self._on_progress)))
+        target.clear()
+        target.update(zip(source, metered(values, self._on_progress), strict=True))
 
 
-def _can_keep_scalars(kind: type, ones: list[Any], others: list[Any]) -> bool:
+def _can_keep_scalars(kind: type, targets: list[Any], sources: list[Any]) -> bool:
     if kind in _EXACT_EQUALITY:
-        return ones == others
-    if all(map(is_, ones, others)):
+        return targets == sources
+    if all(map(is_, targets, sources)):
         return True
     if kind is float:  # NaN is not equal to itself, and -0.0 is equal to 0.0.
-        return encode(ones) == encode(others)
+        return encode(targets) == encode(sources)
     if kind is Decimal:
-        return list(map(str, ones)) == list(map(str, others))
+        return list(map(str, targets)) == list(map(str, sources))
     if kind in (datetime, time):
-        return ones == others and list(map(_zone, ones)) == list(map(_zone, others))
+        return targets == sources and list(map(_zone, targets)) == list(map(_zone, sources))
     return False
 
 

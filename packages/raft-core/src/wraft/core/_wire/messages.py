@@ -12,6 +12,7 @@ from msgspec import Meta, Struct
 
 from wraft.core._types import (
     ANY_APP,
+    ANY_INDEX,
     LOCAL,
     MAX_ITEMS,
     NO_CLUSTER,
@@ -119,6 +120,11 @@ class InstallSnapshot(Struct, frozen=True, array_like=True, tag=7, gc=False):
     data: bytes
     read_round: Count = 0
 
+    @property
+    def probe(self) -> int:
+        """The number of this probe, or 0 for a chunk."""
+        return 0 if self.data else self.offset
+
 
 class SnapshotReply(Struct, frozen=True, array_like=True, tag=8, gc=False):
     """The sender has the first `offset` bytes of the snapshot.
@@ -135,6 +141,11 @@ class SnapshotReply(Struct, frozen=True, array_like=True, tag=8, gc=False):
     read_round: Count = 0
     memory_epoch: Count = 0
     recovering: bool = False
+
+    @property
+    def asks_for_snapshot(self) -> bool:
+        """Whether a keeper asks for a snapshot that includes the entry `offset`."""
+        return not self.digest
 
 
 class ReadIndex(Struct, frozen=True, array_like=True, tag=9, gc=False):
@@ -175,6 +186,11 @@ class FetchLog(Struct, frozen=True, array_like=True, tag=22, gc=False):
     after: Index
     limit: Count = 0
     offset: Count = 0
+
+    @property
+    def is_poll(self) -> bool:
+        """Whether it only asks where the log ends."""
+        return self.limit == 0
 
 
 class FetchReply(Struct, frozen=True, array_like=True, tag=23):
@@ -301,14 +317,14 @@ class ForwardedChange(Struct, frozen=True, array_like=True, tag=13):
     """Asks the leader to change the members. `name` and `attempt` are as in TransferRequest.
 
     This is a compare-and-swap: `expected_change` must name the latest requested change or this
-    one, and `expected_index`, unless 0, must be the index of the configuration.
+    one, and `expected_index`, unless it is `ANY_INDEX`, must be the index of the configuration.
     """
 
     name: Name
     attempt: Count
     change: MembersChange
     expected_change: Name
-    expected_index: Index = 0
+    expected_index: Index = ANY_INDEX
 
 
 class OperationReply(Struct, frozen=True, array_like=True, tag=14, gc=False):

@@ -226,9 +226,9 @@ def _entries(status: Status) -> str:
     )
 
 
-def _introducer(one: IntroducerStatus) -> str:
-    state = "connected" if one.state is IntroducerState.JOINED else str(one.state)
-    return f"{one.address}: {state}"
+def _introducer(introducer: IntroducerStatus) -> str:
+    state = "connected" if introducer.state is IntroducerState.JOINED else str(introducer.state)
+    return f"{introducer.address}: {state}"
 
 
 def _duration(seconds: float) -> str:

@@ -210,7 +210,7 @@ class SimulatedCluster:
             self._config_of(name),
             storage=self._new_storage(name, rng),
             clock=MemberClock(self.schedule),
-            environment=self,
+            hooks=self,
             rng=rng,
         )
         member.counts_starts = bool(profile.clone_every)
@@ -409,7 +409,7 @@ class SimulatedCluster:
         if self._trace is not None:
             self._trace(f"{self.now:.6f} {event} " + " ".join(map(str, details)))
 
-    # --- what members report (see `Environment`) ------------------------------------------------
+    # --- what members report (see `ClusterHooks`) ------------------------------------------------
 
     def send(self, sender: NodeId, to: NodeId, payload: bytes) -> bool:
         sent = self.network.send(sender, to, payload)

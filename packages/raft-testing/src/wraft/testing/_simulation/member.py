@@ -33,7 +33,7 @@ _WALL_CLOCK_ERRORS: Final = (0.0, 0.0, 0.0, 0.3, -0.3, 5.0, -5.0, 1e8, -1e8, -in
 """In seconds."""
 
 
-class Environment(Protocol):
+class ClusterHooks(Protocol):
     """The interface through which a member reaches its simulated cluster."""
 
     def send(self, sender: NodeId, to: NodeId, payload: bytes) -> bool:
@@ -60,18 +60,18 @@ class Environment(Protocol):
 class ObservedRaft(Raft):
     """Reports every step."""
 
-    environment: Environment
+    hooks: ClusterHooks
 
     def step(self, now: float, inputs: Sequence[Input], time: int = 0) -> Output:
         output = super().step(now, inputs, time)
-        self.environment.stepped(self, inputs, output)
+        self.hooks.stepped(self, inputs, output)
         return output
 
 
 class ObservedProposals(Proposals):
     """Reports every retried proposal."""
 
-    environment: Environment
+    hooks: ClusterHooks
 
     def retry_all(self, now: float) -> list[Proposed]:
         return self._report(super().retry_all(now))
@@ -81,7 +81,7 @@ class ObservedProposals(Proposals):
 
     def _report(self, repeated: list[Proposed]) -> list[Proposed]:
         for proposed in repeated:
-            self.environment.record("proposed again", self.client, proposed.request)
+            self.hooks.record("proposed again", self.client, proposed.request)
         return repeated
 
 
@@ -133,7 +133,7 @@ class SimulatedMember:
         *,
         storage: SimulatedStorage,
         clock: MemberClock,
-        environment: Environment,
+        hooks: ClusterHooks,
         rng: Random,
     ) -> None:
         self.node_id = node_id
@@ -158,7 +158,7 @@ class SimulatedMember:
         self.queue: DurableQueue | None = None
         self.on_queue_result: Callable[[int, Any], None] = lambda _name, _result: None
         """Called with the name of a queued command, and its result or error."""
-        self._environment = environment
+        self._hooks = hooks
         self._rng = rng
         self._completed: list[Callable[[], None]] = []
         """Callbacks of the writes that completed while the member was paused."""
@@ -222,7 +222,7 @@ class SimulatedMember:
         self.incarnation += 1
         self._machine = StateMachine(
             self.program(),
-            observers=Observers(on_applied=partial(self._environment.applied, self.node_id)),
+            observers=Observers(on_applied=partial(self._hooks.applied, self.node_id)),
             is_lazy=not self.config.switch_immediately,
             max_clients=self.max_clients,
         )
@@ -231,7 +231,7 @@ class SimulatedMember:
         raft = ObservedRaft(
             self.config, restored, rng=self._rng, now=self.clock.now(), release=release
         )
-        raft.environment = self._environment
+        raft.hooks = self._hooks
         self.queue = self._new_queue(health)
         wrong_by = Random(f"{self.node_id} {self.clock.now()}").choice(_WALL_CLOCK_ERRORS)
         self.driver = PausableDriver(
@@ -242,10 +242,10 @@ class SimulatedMember:
             health=health,
             restored=restored,
             storage=_StorageOfIncarnation(self),
-            send=partial(self._environment.send, self.node_id),
+            send=partial(self._hooks.send, self.node_id),
             clock=self.clock.now,
             wall_clock=lambda: 1.8e9 + wrong_by + self.clock.now(),
-            pumped=partial(self._environment.pumped, self.node_id),
+            pumped=partial(self._hooks.pumped, self.node_id),
         )
         return raft
 
@@ -290,7 +290,7 @@ class SimulatedMember:
             sender=self.node_id,
             converter=self._machine.programs.own.converter,
         )
-        proposals.environment = self._environment
+        proposals.hooks = self._hooks
         return proposals
 
     def _new_queue(self, health: StateHealth) -> DurableQueue:

@@ -209,22 +209,22 @@ class Network:
                     delay = random_delay(self._notice_rng, mean)
                     self._schedule.after(delay, self._notify, *pair)
 
-    def _notify(self, one: NodeId, other: NodeId) -> None:
+    def _notify(self, first: NodeId, second: NodeId) -> None:
         """Tell both transports whether they are now connected to each other.
 
         A paused member does not connect to a clone, because it might send the clone replies to
         messages from the original.
         """
-        if self._clones and (self._is_paused(one) or self._is_paused(other)):
-            self._schedule.after(self._profile.delay, self._notify, one, other)
+        if self._clones and (self._is_paused(first) or self._is_paused(second)):
+            self._schedule.after(self._profile.delay, self._notify, first, second)
             return
         reachable = (
-            one in self._running
-            and other in self._running
-            and (one, other) not in self._blocked
-            and (other, one) not in self._blocked
+            first in self._running
+            and second in self._running
+            and (first, second) not in self._blocked
+            and (second, first) not in self._blocked
         )
-        for member, peer in ((one, other), (other, one)):
+        for member, peer in ((first, second), (second, first)):
             connected = self._connected.get(member)
             if connected is None:
                 continue

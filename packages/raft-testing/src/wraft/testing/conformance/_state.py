@@ -130,14 +130,14 @@ class StateConformance:
         assert self.encode(self.make()) == self.encode(self.make()), "make returns different states"
 
     def test_apply_is_deterministic(self) -> None:
-        one, other = self.make(), self.make()
-        first = [self._apply(one, command, n) for n, command in enumerate(self._decoded())]
-        second = [self._apply(other, command, n) for n, command in enumerate(self._decoded())]
+        left, right = self.make(), self.make()
+        first = [self._apply(left, command, n) for n, command in enumerate(self._decoded())]
+        second = [self._apply(right, command, n) for n, command in enumerate(self._decoded())]
         for command, result, another in zip(self._commands, first, second, strict=True):
             assert result == another, (
                 f"{command!r} had the result {result!r}, and {another!r} on another member"
             )
-        assert self.encode(one) == self.encode(other), "the same log has led to different states"
+        assert self.encode(left) == self.encode(right), "the same log has led to different states"
 
     def test_states_share_nothing(self) -> None:
         unchanged = self.make()
@@ -226,13 +226,13 @@ class StateConformance:
             return msgspec.msgpack.encode(state)
         return None
 
-    def _difference(self, one: State, other: State) -> str | None:
+    def _difference(self, left: State, right: State) -> str | None:
         """Describe where two states differ. Equal sets may encode in different orders."""
-        if self.encode(one) == self.encode(other):
+        if self.encode(left) == self.encode(right):
             return None
         if type(self).encode is not StateConformance.encode:
             return "encode returns different bytes"
-        return difference(one, other, type(one).__name__)
+        return difference(left, right, type(left).__name__)
 
     def _types(self) -> tuple[Any, Any]:
         """Return the annotated types of commands and results."""

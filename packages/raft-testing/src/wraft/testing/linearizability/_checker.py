@@ -242,10 +242,10 @@ class Search(Generic[S, Input, Output]):
             self._join(last[known], event)
             last[known] = event
 
-    def _join(self, one: int, other: int) -> None:
-        self._next[one] = other
-        if other != _END:
-            self._previous[other] = one
+    def _join(self, before: int, after: int) -> None:
+        self._next[before] = after
+        if after != _END:
+            self._previous[after] = before
 
     def _take_out(self, number: int) -> None:
         for event in (self._call[number], self._return[number]):

@@ -45,7 +45,7 @@
       .filter((place) => place.startsWith(`raft-web/${name}/`) && !place.endsWith("/view"))
       .map((place) => ({ place, ...JSON.parse(localStorage[place]) }))
       .filter((found) => key === "" || (key && found.key === key))
-      .sort((one, other) => other.used - one.used)[0];
+      .sort((a, b) => b.used - a.used)[0];
   }
 
   // Returns the key that an address without one opens, if any.
@@ -342,14 +342,14 @@
       }
       return form;
     };
-    for (const one of [...(isNew ? submittedTo("") : []), ...submittedTo(keyInAddress())]) {
+    for (const submission of [...(isNew ? submittedTo("") : []), ...submittedTo(keyInAddress())]) {
       hasProposed = false;
-      fill(one.texts)?.requestSubmit();
+      fill(submission.texts)?.requestSubmit();
       // A view in JavaScript may clear its fields only later.
       for (const [id, field] of hasProposed ? fieldsIn(app) : []) {
-        if (field.value === one.texts[id]) type(field, initial.get(id));
+        if (field.value === submission.texts[id]) type(field, initial.get(id));
       }
-      one.remove();
+      submission.remove();
     }
     fill(typed);
     // What was meant for a new cluster must not go into one that others can read.

@@ -55,7 +55,7 @@ function keyPart(_, value) {
 // The order of the arguments does not matter, but that within a dict may.
 function keyOf(args) {
   const isPlain = isObject(args) && !(Symbol.iterator in args);
-  const byName = (one, other) => (one[0] < other[0] ? -1 : 1);
+  const byName = (a, b) => (a[0] < b[0] ? -1 : 1);
   return JSON.stringify(
     isPlain ? Object.fromEntries(Object.entries(args).sort(byName)) : args,
     keyPart,

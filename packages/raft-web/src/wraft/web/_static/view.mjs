@@ -20,7 +20,7 @@ const modifiersOf = (event) =>
 function surroundings(node, root) {
   if (node === root) return [root];
   const rows = [node.nextElementSibling, node.previousElementSibling].filter(
-    (one) => node.matches("li, tr, [role=none]") && one,
+    (sibling) => node.matches("li, tr, [role=none]") && sibling,
   );
   return [node, ...rows, ...surroundings(node.parentNode, root)];
 }
@@ -252,7 +252,7 @@ const DOUBLE_TAP = { milliseconds: 400, pixels: 24 };
 // If a row could not be kept in place, it is a click too soon for the user to have reacted.
 const REACTION_TIME = 600; // milliseconds
 
-const isNear = (one, other) => Math.hypot(one.x - other?.x, one.y - other?.y) < DOUBLE_TAP.pixels;
+const isNear = (tap, last) => Math.hypot(tap.x - last?.x, tap.y - last?.y) < DOUBLE_TAP.pixels;
 
 const measureRows = (root) =>
   [...root.querySelectorAll("li, tr")]
@@ -328,10 +328,10 @@ const shiftOf = ({ row, box }) => row.getBoundingClientRect().top - box.top;
 
 // The first row that is still just above its successor: the page must not follow a reordered one.
 const findAnchor = (rows) =>
-  rows.find((one, index) => {
-    const next = rows[index + 1] ?? one;
-    const approach = shiftOf(one) - shiftOf(next);
-    return -1 < approach && approach <= next.box.top - one.box.top;
+  rows.find((measured, index) => {
+    const next = rows[index + 1] ?? measured;
+    const approach = shiftOf(measured) - shiftOf(next);
+    return -1 < approach && approach <= next.box.top - measured.box.top;
   });
 
 // Keeps a page that has shrunk long enough for the scroll position `top`, until the user scrolls up.
@@ -362,10 +362,10 @@ function keepRowsInPlace(root) {
 
   function leaveGaps(rows) {
     if (rows.some(({ row, box }) => row.getBoundingClientRect().x !== box.x)) return; // a grid
-    for (const one of rows) {
-      if (shiftOf(one) > -1) continue;
-      const margin = parseFloat(getComputedStyle(one.row).marginTop) - shiftOf(one);
-      gaps.push(holdStyle(one.row, { marginTop: `${margin}px` }));
+    for (const measured of rows) {
+      if (shiftOf(measured) > -1) continue;
+      const margin = parseFloat(getComputedStyle(measured.row).marginTop) - shiftOf(measured);
+      gaps.push(holdStyle(measured.row, { marginTop: `${margin}px` }));
       if (gaps.length === 1) awaitPause();
     }
   }

@@ -278,8 +278,10 @@ def typed_fields(handler: Callable[..., object], fields: Mapping[str, object]) -
 def _hint(function: object, name: str) -> Any:
     # One at a time: the type of another parameter may be imported only for type checkers.
     with suppress(AttributeError, KeyError, NameError):
-        one = SimpleNamespace(__annotations__={name: function.__annotations__[name]})
-        return get_type_hints(one, getattr(function, "__globals__", {}), include_extras=True)[name]
+        holder = SimpleNamespace(__annotations__={name: function.__annotations__[name]})
+        return get_type_hints(holder, getattr(function, "__globals__", {}), include_extras=True)[
+            name
+        ]
     return Any
 
 

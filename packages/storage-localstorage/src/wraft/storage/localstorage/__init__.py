@@ -10,7 +10,7 @@ from wraft.storage.localstorage._stored_clusters import (
     clear,
     clusters,
     find_member,
-    free_space,
+    free_units,
     lock_member,
     usage,
 )
@@ -23,7 +23,7 @@ __all__ = [
     "clear",
     "clusters",
     "find_member",
-    "free_space",
+    "free_units",
     "keys_under",
     "local_area",
     "lock_member",

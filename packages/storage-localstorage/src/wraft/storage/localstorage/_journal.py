@@ -110,8 +110,10 @@ def stopped_owner(last: int, marker: str) -> str:
 
 
 def _shutdown_marker(owner: str, last: int) -> str | None:
-    parts = owner.split(" ", 3)
-    return parts[3] if len(parts) == 4 and parts[1:3] == [STOPPED, str(last)] else None
+    match owner.split(" ", 3):
+        case [_format, status, stopped_after, marker] if status == STOPPED:
+            return marker if stopped_after == str(last) else None
+    return None
 
 
 def _check_owner(area: Area, prefix: str, names: set[str]) -> str:
@@ -200,7 +202,7 @@ def pack(data: bytes) -> str:
     return _EVEN + data.decode("utf-16-le", "surrogatepass")
 
 
-def packed_units(size: int) -> int:
+def packed_length(size: int) -> int:
     """Return the code units that `pack` needs for `size` bytes."""
     return 1 + (size + 1) // 2
 

@@ -94,7 +94,7 @@ class LocalStorage:
         self._journal = UnsyncedJournal(area, journal_prefix(*names))
         self._synced = SyncedRecordStore(browser, synced_name(*names), on_lost=self._on_lost)
         self._cleanup = ExitStack()
-        self._lost = on_lost
+        self._lost_callback = on_lost
         self._incarnations: tuple[int, ...] = ()
         """The number of this incarnation. While it is being stored, the last one's is before it."""
         self._unclean = False
@@ -202,7 +202,7 @@ class LocalStorage:
             self._journal.checkpoint(record, done)
 
     def free_space(self) -> int:
-        """Bytes of records that still fit, roughly."""
+        """Return roughly how many bytes of records still fit."""
         return self._journal.free_space()
 
     def can_store_checkpoint(self, size: int) -> bool:
@@ -289,10 +289,10 @@ class LocalStorage:
 
     def _on_lost(self, error: StorageError) -> None:
         self._fail(error)
-        if self._lost is not None:
-            self._lost(error)
+        if self._lost_callback is not None:
+            self._lost_callback(error)
 
 
 def _marked(marker: str | None) -> list[int]:
-    """The incarnations in the marker: one of them was the last, and had a clean shutdown."""
+    """Return the incarnations in the marker. One of them was the last, and stopped cleanly."""
     return [int(word) for word in (marker or "").split() if word.isdecimal()]

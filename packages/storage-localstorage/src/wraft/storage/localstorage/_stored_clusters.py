@@ -1,6 +1,7 @@
 """Finds, measures, locks and removes the journals of this package in a browser.
 
-Each function that takes an area reads all keys of the origin, about 3 microseconds per key.
+Except for `units_at`, each function that takes an area reads all keys of the origin, which takes
+about 3 microseconds per key.
 """
 
 import asyncio
@@ -27,7 +28,7 @@ def usage(area: Area, prefix: str) -> int:
     return sum(units_at(area, key) for key in keys_under(area, prefix))
 
 
-def free_space(area: Area, app: str, cluster_name: str, used: int) -> int:
+def free_units(area: Area, app: str, cluster_name: str, used: int) -> int:
     """Return the code units that are free if this cluster uses `used`.
 
     Reads no values of this cluster.
@@ -112,7 +113,7 @@ def _journals(keys: Iterable[str]) -> dict[str, set[str]]:
 
 
 def _are_orphans(names: set[str]) -> bool:
-    """A journal has its owner key, and starts with record 1 or a checkpoint."""
+    """Whether these keys include neither an owner, nor a checkpoint, nor the first record."""
     return names.isdisjoint({OWNER, CHECKPOINT, record_name(1)})
 
 
@@ -141,6 +142,8 @@ async def lock_member(
 ) -> MemberLock:
     """Lock a member for this tab. Call this before loading its journal.
 
+    :param member: its id, or `cluster_name` for the lock that `LocalStorage.open` and pages take,
+        which does not depend on the member
     :param steal: take the lock from the tab that holds it. That tab may briefly continue to write;
         `IndexedDbStorage` reliably rejects such writes, but `LocalStorage` does not
     :raises StorageInUse: another tab of this browser has the lock

@@ -32,7 +32,7 @@ from wraft.storage.localstorage._journal import (
     encode_checkpoint,
     is_packed,
     pack,
-    packed_units,
+    packed_length,
     read_journal,
     record_name,
     stopped_owner,
@@ -172,7 +172,7 @@ class UnsyncedJournal:
         fixed = (self._last - self._first + 1) * (self._key_units + 4)
         plain = self.used - self._checkpoint_units - self._packed_units
         packable = max(plain - owner - fixed, 0)
-        needed = len(self._prefix + CHECKPOINT) + DIGITS + packed_units(size)
+        needed = len(self._prefix + CHECKPOINT) + DIGITS + packed_length(size)
         return needed <= self.free_space() + self._checkpoint_units + packable // 2
 
     def shut_down(self, marker: str | None, error: Exception | None = None) -> None:
@@ -202,7 +202,7 @@ class UnsyncedJournal:
 
     def _put_checkpoint(self, value: str, size: int) -> None:
         key = self._prefix + CHECKPOINT
-        units = len(key) + DIGITS + packed_units(size)
+        units = len(key) + DIGITS + packed_length(size)
         try:
             self._set(key, value)
         except Exception as error:
@@ -221,11 +221,11 @@ class UnsyncedJournal:
             key = self._prefix + record_name(sequence)
             value = self._get(key)
             record = decode_record(key, value)
-            gain = len(record) - packed_units(len(record))
+            gain = len(record) - packed_length(len(record))
             if gain > 0 and not is_packed(value):
                 self._set(key, pack(record))
                 self.used -= gain
-                self._packed_units += packed_units(len(record))
+                self._packed_units += packed_length(len(record))
                 wanted -= gain
 
     def _remove_replaced(self) -> None:

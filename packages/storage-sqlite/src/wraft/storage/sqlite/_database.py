@@ -27,18 +27,18 @@ from wraft.storage.sqlite._journal import (
 )
 from wraft.storage.sqlite.integrity import DamageFound, check_wal, inode
 
-_LOG_LIMIT = 4 * 1024 * 1024
-"""SQLite truncates a longer write-ahead log to this many bytes."""
+_WAL_LIMIT = 4 * 1024 * 1024
+"""SQLite truncates a longer write-ahead log (WAL) to this many bytes."""
 
-LONG_LOG = 3 * 1024 * 1024
+LONG_WAL = 3 * 1024 * 1024
 """The write-ahead log is merged into the file after about this many bytes.
 
-This is below `_LOG_LIMIT` so that the log is rarely truncated, because a commit that extends the
-log file takes twice as long as one that overwrites part of it.
+This is below `_WAL_LIMIT` so that the WAL is rarely truncated, because a commit that extends the
+WAL takes twice as long as one that overwrites part of it.
 """
 
 _FRAME = 4096 + 24
-"""The minimum that a commit adds to the log: one page and its header."""
+"""The minimum that a commit adds to the WAL: one page and its header."""
 
 
 _connections: set[sqlite3.Connection] = set()
@@ -54,12 +54,12 @@ class Database:
 
     def __init__(self, path: Path, cluster_name: str, node_id: str | None) -> None:
         self.path = path
-        self._log = path.with_name(f"{path.name}-wal")
-        self._log_path = str(self._log)  # Converting a Path would add two calls to each commit.
+        self._wal = path.with_name(f"{path.name}-wal")
+        self._wal_path = str(self._wal)  # Converting a Path would add two calls to each commit.
         self._last = 0
         """The number of the newest record."""
-        self._log_size = 0
-        """About how many bytes the log has grown since it was last merged."""
+        self._wal_size = 0
+        """About how many bytes the WAL has grown since it was last merged."""
         with translated(path):
             if not path.exists():
                 create_journal(path, cluster_name, node_id or secrets.token_hex(8))
@@ -67,9 +67,9 @@ class Database:
         try:
             with translated(path):
                 check_header(path)
-                self._needs_log = self._log.exists()
-                """Whether the log may hold commits that are not in the file."""
-                check_wal(self._log)
+                self._needs_wal = self._wal.exists()
+                """Whether the WAL may hold commits that are not in the file."""
+                check_wal(self._wal)
                 self._connection = _connect(path)
         except BaseException:
             self._lock.release()
@@ -77,7 +77,7 @@ class Database:
         try:
             with translated(path):
                 self.node_id = read_member(self._connection, path, cluster_name, node_id)
-                self._check_log_exists()
+                self._check_wal_exists()
         except BaseException:
             self._release()
             raise
@@ -99,11 +99,11 @@ class Database:
     def start_writing(self) -> None:
         """Mark the member as running, after which a missing write-ahead log is an error.
 
-        Also empties the log, so that no stale frames follow the new ones.
+        Also empties the WAL, so that no stale frames follow the new ones.
 
         :raises sqlite3.Error: the file cannot be written
         """
-        self._needs_log = True
+        self._needs_wal = True
         self._connection.execute("UPDATE life SET running = 1 WHERE NOT running")
         self._connection.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchall()
 
@@ -112,10 +112,10 @@ class Database:
 
         :raises StorageError, sqlite3.Error: nothing of it is stored
         """
-        # Use `access` rather than `stat` for the log. Since Linux 6.13, reading a file's times
+        # Use `access` rather than `stat` for the WAL. Since Linux 6.13, reading a file's times
         # makes its next write store a precise timestamp, which costs some file systems an extra
         # write per commit.
-        if not self._lock.is_valid() or not os.access(self._log_path, os.F_OK):
+        if not self._lock.is_valid() or not os.access(self._wal_path, os.F_OK):
             raise StorageError(
                 f"The journal {self.path} or its -wal was removed or replaced, so this member "
                 "has stopped writing. Put the files back, or start again as a new member."
@@ -126,7 +126,7 @@ class Database:
         else:
             self._write_transaction(checkpoint, records)
         self._last += len(records)
-        self._log_size += _FRAME + len(checkpoint or b"") + sum(map(len, records))
+        self._wal_size += _FRAME + len(checkpoint or b"") + sum(map(len, records))
 
     @property
     def is_open(self) -> bool:
@@ -134,28 +134,28 @@ class Database:
         return self._lock.is_held
 
     @property
-    def is_log_long(self) -> bool:
-        """Whether `merge_log` is due."""
-        return self._log_size >= LONG_LOG
+    def is_wal_long(self) -> bool:
+        """Whether `merge_wal` is due."""
+        return self._wal_size >= LONG_WAL
 
-    def merge_log(self) -> None:
-        """Copy the write-ahead log into the file, so that the next commit overwrites the log.
+    def merge_wal(self) -> None:
+        """Copy the write-ahead log into the file, so that the next commit overwrites the WAL.
 
-        This takes several fsyncs. An error loses nothing: the log grows until the
+        This takes several fsyncs. An error loses nothing: the WAL grows until the
         next attempt, or until a commit finds the disk full.
         """
         with suppress(sqlite3.Error):
             rows = self._connection.execute("PRAGMA wal_checkpoint(PASSIVE)").fetchall()
             for is_busy, frames, merged_frames in rows:
                 if not is_busy and merged_frames == frames:
-                    self._log_size = 0
+                    self._wal_size = 0
 
     def close(self) -> None:
         """Mark the member as stopped, and close the file."""
         with suppress(sqlite3.Error):
             if self._lock.is_valid():
                 self._connection.execute("UPDATE life SET running = 0 WHERE running")
-                self._needs_log = False
+                self._needs_wal = False
         self._release()
 
     def _release(self) -> None:
@@ -163,13 +163,13 @@ class Database:
             return
         try:
             with suppress(sqlite3.Error):
-                # SQLite merges the log into the file and removes it.
+                # SQLite merges the WAL into the file and removes it.
                 self._connection.close()
             _connections.discard(self._connection)
-            if self._needs_log and self._lock.is_valid():
+            if self._needs_wal and self._lock.is_valid():
                 with suppress(OSError):
-                    # The file still says that a log is needed. An empty one satisfies that.
-                    self._log.touch(0o600)
+                    # The file still says that a WAL is needed. An empty one satisfies that.
+                    self._wal.touch(0o600)
         finally:
             self._lock.release()
 
@@ -186,13 +186,13 @@ class Database:
                 connection.execute("ROLLBACK")
             raise
 
-    def _check_log_exists(self) -> None:
+    def _check_wal_exists(self) -> None:
         rows = self._connection.execute("SELECT running FROM life").fetchall()
         if rows not in ([(0,)], [(1,)]):
             raise DamageFound("it does not say whether its member runs")
-        if rows == [(1,)] and not self._needs_log:
+        if rows == [(1,)] and not self._needs_wal:
             raise DamageFound(
-                f"{self._log.name} is missing. It has the newest records, because the member was "
+                f"{self._wal.name} is missing. It has the newest records, because the member was "
                 "killed. Put it back beside the file. If another program has opened the file since "
                 "then, it has merged them: see the README"
             )
@@ -211,8 +211,8 @@ def _connect(path: Path) -> sqlite3.Connection:
         connection.execute("PRAGMA synchronous = FULL")
         # On macOS, `fsync` leaves the data in the drive's cache. Other systems ignore this.
         connection.execute("PRAGMA fullfsync = ON")
-        connection.execute(f"PRAGMA journal_size_limit = {_LOG_LIMIT}")
-        # Otherwise SQLite would merge the log in the middle of some commit.
+        connection.execute(f"PRAGMA journal_size_limit = {_WAL_LIMIT}")
+        # Otherwise SQLite would merge the WAL in the middle of some commit.
         connection.execute("PRAGMA wal_autocheckpoint = 0")
         # Some builds would overwrite everything that a checkpoint replaces, doubling its time.
         connection.execute("PRAGMA secure_delete = FAST")
@@ -229,7 +229,7 @@ def _connect(path: Path) -> sqlite3.Connection:
 def _leave_to_parent() -> None:
     """In a forked child, never close the parent's connections, not even when Python exits.
 
-    Closing one would remove the log that the parent is writing, so we leak a reference to each.
+    Closing one would remove the WAL that the parent is writing, so we leak a reference to each.
     """
     while _connections:
         ctypes.pythonapi.Py_IncRef(ctypes.py_object(_connections.pop()))

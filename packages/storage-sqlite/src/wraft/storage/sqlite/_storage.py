@@ -268,8 +268,8 @@ class Writer:
                 except Exception as error:  # noqa: BLE001  each `done` receives it
                     self._error = storage_error(error, self._database.path)
             self._call_in_loop(call_each, dones, self._error)
-            if self._database.is_log_long:
-                self._database.merge_log()
+            if self._database.is_wal_long:
+                self._database.merge_wal()
         return job is not None
 
     def _call_in_loop(self, callback: Callable[..., None], *arguments: object) -> None:

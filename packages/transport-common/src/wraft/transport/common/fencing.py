@@ -66,7 +66,7 @@ class IncarnationHistory(msgspec.Struct, frozen=True):
         return 0 <= place < len(self.nonces) and self.nonces[place] != older.nonce
 
 
-class Comparison(enum.Enum):
+class Recency(enum.Enum):
     """How an incarnation compares to the newest known one of its member."""
 
     CURRENT = enum.auto()
@@ -99,14 +99,14 @@ class IncarnationsSeen:
             self._reported.add(member)
         return self._earlier.get(member, ())
 
-    def add(self, member: str, incarnation: Incarnation | None) -> Comparison:
+    def add(self, member: str, incarnation: Incarnation | None) -> Recency:
         """Record the incarnation that a member names on a connection, and compare it."""
         if incarnation is None:
-            return Comparison.CURRENT
+            return Recency.CURRENT
         known = self._newest.get(member)
         if known is not None and not incarnation.is_newer_than(known):
             older = known.is_newer_than(incarnation)
-            return Comparison.OLDER if older else Comparison.CURRENT
+            return Recency.OLDER if older else Recency.CURRENT
         self._newest[member] = incarnation
         if len(self._newest) > _MAX_MEMBERS:
             oldest = next(iter(self._newest))
@@ -114,11 +114,11 @@ class IncarnationsSeen:
             self._earlier.pop(oldest, None)
             self._reported.discard(oldest)
         if known is None:
-            return Comparison.CURRENT
+            return Recency.CURRENT
         before = () if member in self._reported else self._earlier.get(member, ())
         self._reported.discard(member)
         self._earlier[member] = (*before, known)[-MAX_EARLIER:]
-        return Comparison.NEWER
+        return Recency.NEWER
 
 
 class ClosableChannel(Channel, Protocol):

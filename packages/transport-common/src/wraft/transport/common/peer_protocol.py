@@ -215,14 +215,14 @@ class PeerProtocol:
         if self._state not in {_State.HANDSHAKE, _State.CONNECTED}:
             return
         self._fill_channel()
-        verdict = self._liveness.end_round(now)
+        result = self._liveness.end_round(now)
         self._rounds += 1
-        if verdict is Verdict.DEAD:
+        if result is RoundResult.DEAD:
             silence = f"nothing received for {self._settings.dead_after:g} seconds"
             self.end(LossReason.SILENT, silence)
         elif not self.connected:
             self._transmit(encode(self._handshake.hello))
-        elif verdict is Verdict.PING or self._rounds % _ROUNDS_BETWEEN_PINGS == 1:
+        elif result is RoundResult.PING or self._rounds % _ROUNDS_BETWEEN_PINGS == 1:
             self._nonce = (self._nonce + 1) % 2**32
             self._pinged_at = now
             self._transmit(encode(Ping(self._nonce)))
@@ -388,7 +388,7 @@ class Handshake:
 # ----------------------------------------------------------------------------------------- liveness
 
 
-class Verdict(enum.Enum):
+class RoundResult(enum.Enum):
     """What to do at the end of a round."""
 
     ALIVE = enum.auto()
@@ -427,7 +427,7 @@ class Liveness:
         self._silent_rounds = 0
         self._was_late = False
 
-    def end_round(self, now: float) -> Verdict:
+    def end_round(self, now: float) -> RoundResult:
         """Judge the time since the last call. Call it every `interval` seconds.
 
         A peer is dead after two pings and `dead_after` seconds without an answer. A call that is
@@ -442,14 +442,14 @@ class Liveness:
             self.received = False
             self._silent_rounds = 0
             self._since = now
-            return Verdict.ALIVE
+            return RoundResult.ALIVE
         if resumed:
             self._silent_rounds = 0
             self._since = now
         if self._silent_rounds >= 2 and now - self._since >= self._dead_after:
-            return Verdict.DEAD
+            return RoundResult.DEAD
         self._silent_rounds += 1
-        return Verdict.PING
+        return RoundResult.PING
 
 
 # ----------------------------------------------------------------------------------- the send queue

@@ -42,7 +42,7 @@ from wraft.transport.common import (
     SupersededBy,
 )
 from wraft.transport.common.dialing import retry_delay
-from wraft.transport.common.peer_protocol import Liveness, Verdict
+from wraft.transport.common.peer_protocol import Liveness, RoundResult
 from wraft.transport.common.redaction import safe_repr
 from wraft.transport.common.time_share import LeakyBucket
 from wraft.transport.keeper import frames
@@ -463,11 +463,13 @@ class KeeperConnection:
             await asyncio.sleep(self._settings.ping_interval)
             now = time.monotonic()
             rounds = rounds + 1
-            verdict = self._liveness.end_round(now)
-            if verdict is Verdict.DEAD:
+            result = self._liveness.end_round(now)
+            if result is RoundResult.DEAD:
                 return
             may_have_grown = self._heartbeat is None or self._heartbeat is not heartbeat_at_ping
-            if verdict is Verdict.PING or (may_have_grown and rounds % _ROUNDS_BETWEEN_PINGS == 0):
+            if result is RoundResult.PING or (
+                may_have_grown and rounds % _ROUNDS_BETWEEN_PINGS == 0
+            ):
                 heartbeat_at_ping = self._heartbeat
                 self.send(frames.Ping())
             if self.info.error and now - self._reported_at > _ERROR_LIFETIME:

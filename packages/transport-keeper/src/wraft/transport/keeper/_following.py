@@ -198,7 +198,7 @@ class _Follower:
         """Apply what is known to be committed now, and return the next request."""
         viewer = self._viewer
         reply = copy.reply
-        if not log.follow(reply.entries, reply.request.after, reply.after_term or 0):
+        if not log.can_follow(reply.entries, reply.request.after, reply.after_term or 0):
             raise Forged
         copy.has_diverged = copy.history == self._history and self._has_diverged(reply)
         keeper.copy = copy

@@ -20,7 +20,7 @@ import msgspec
 
 from wraft.transport.common import LossReason
 from wraft.transport.common.cipher import Cipher
-from wraft.transport.common.fencing import Comparison
+from wraft.transport.common.fencing import Recency
 from wraft.transport.common.peer_protocol import LOW_THRESHOLD, Channel, PeerProtocol
 from wraft.transport.common.peer_table import PeerTable
 from wraft.transport.keeper import frames
@@ -228,7 +228,7 @@ class Relay(PeerTable[RelayChannel]):  # type: ignore[type-var]
         return channel
 
     def _on_connected(self, protocol: PeerProtocol) -> None:
-        if self.fence.seen.add(protocol.peer, protocol.peer_incarnation) is Comparison.OLDER:
+        if self.fence.seen.add(protocol.peer, protocol.peer_incarnation) is Recency.OLDER:
             self.drop_older(self.current[protocol.peer])
         else:
             super()._on_connected(protocol)

@@ -21,7 +21,7 @@ from wraft.transport.common import (
     PeerLost,
     SupersededBy,
 )
-from wraft.transport.common.fencing import Comparison
+from wraft.transport.common.fencing import Recency
 from wraft.transport.common.framing import SUPERSEDED, Superseded, decode
 from wraft.transport.common.peer_protocol import PeerProtocol
 from wraft.transport.common.peer_table import PeerTable
@@ -90,11 +90,11 @@ class TcpPeers(PeerTable[TcpSession]):  # type: ignore[type-var]
         """Add an authenticated connection. Returns None if it leads to an older incarnation."""
         peer = identity.member
         session = TcpSession(connection, identity, name, self._make_protocol(peer, connection))
-        comparison = self.fence.seen.add(peer, identity.incarnation)
-        if comparison is Comparison.OLDER:
+        recency = self.fence.seen.add(peer, identity.incarnation)
+        if recency is Recency.OLDER:
             self._supersede(session)
             return None
-        if comparison is Comparison.NEWER and peer in self.current:
+        if recency is Recency.NEWER and peer in self.current:
             self.drop_older(self.current[peer])
         session.receive = partial(self._on_first_frame, session)
         return session

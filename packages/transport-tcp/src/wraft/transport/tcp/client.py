@@ -40,8 +40,8 @@ class NoMemberFound(ConnectionError):
     def __init__(
         self, errors: Mapping[Address, str], *, is_final: bool, token_ended: str = ""
     ) -> None:
-        each = "; ".join(f"{address}: {why}" for address, why in errors.items())
-        super().__init__(token_ended or each)
+        details = "; ".join(f"{address}: {why}" for address, why in errors.items())
+        super().__init__(token_ended or details)
         self.has_token_ended = bool(token_ended)
         """An authenticated member reported that the token is revoked or has expired."""
         self.is_final = is_final or self.has_token_ended

@@ -41,7 +41,7 @@ def on_start(raft: RaftState, incarnation: Incarnation) -> None:
     raft.amnesia.recovered_alone = incarnation.recovering and is_alone
     raft.amnesia.recovering = incarnation.recovering and not (is_alone or is_new)
     raft.pending_writes.configuration_index = raft.configuration_index
-    raft.pending_writes.hard_state = incarnation.recovering
+    raft.pending_writes.hard_state_changed = incarnation.recovering
 
 
 def own_incarnation(raft: RaftState) -> Incarnation:
@@ -93,7 +93,7 @@ def on_recovered(raft: RaftState, leader: NodeId, message: Recovered) -> None:
         return
     if raft.amnesia.recovering and message.memory_epoch == raft.amnesia.memory_epoch:
         raft.amnesia.recovering = False
-        raft.pending_writes.hard_state = True
+        raft.pending_writes.hard_state_changed = True
 
 
 # --- recovering peers -----------------------------------------------------------------------------
@@ -135,7 +135,7 @@ def finish_own_recovery(raft: RaftState, leadership: Leadership) -> None:
     """End a keeper-elected leader's recovery: once it commits an entry, it lacks nothing."""
     if raft.amnesia.recovering and raft.commit_index >= leadership.term_start:
         raft.amnesia.recovering = False
-        raft.pending_writes.hard_state = True
+        raft.pending_writes.hard_state_changed = True
 
 
 def set_goal(raft: RaftState, leadership: Leadership, peer: NodeId) -> None:

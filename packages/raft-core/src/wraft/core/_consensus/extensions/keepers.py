@@ -29,7 +29,7 @@ heartbeat causes no election there, because the keepers still hear from the lead
 """
 
 
-def is_unnamed(raft: RaftState, peer: NodeId) -> bool:
+def is_untrusted(raft: RaftState, peer: NodeId) -> bool:
     """Whether the peer is an untrusted keeper. Any server can claim to be a keeper.
 
     Only voters in the configuration are trusted: a learner may be left over from a failed change.
@@ -39,9 +39,9 @@ def is_unnamed(raft: RaftState, peer: NodeId) -> bool:
 
 def ignores_term(raft: RaftState, peer: NodeId) -> bool:
     """Whether to ignore a peer's term. A keeper being added counts: it rejects older terms."""
-    change = None if raft.leadership is None else raft.leadership.change
-    is_requested = change is not None and peer in (change.request.change.keepers or ())
-    return is_unnamed(raft, peer) and not is_requested
+    pending = None if raft.leadership is None else raft.leadership.pending_change
+    is_requested = pending is not None and peer in (pending.request.change.keepers or ())
+    return is_untrusted(raft, peer) and not is_requested
 
 
 # --- elections ------------------------------------------------------------------------------------
@@ -111,7 +111,7 @@ def check_snapshot(raft: RaftState, sender: NodeId, snapshot: Snapshot) -> None:
     :raises Diverged: the snapshot belongs to a conflicting history
     """
     commit_index = raft.commit_index
-    theirs = tuple(start for start in snapshot.term_starts if start[0] <= commit_index)
+    theirs = tuple((index, term) for index, term in snapshot.term_starts if index <= commit_index)
     reaches_back = theirs or len(snapshot.term_starts) < MAX_TERM_STARTS
     if reaches_back and theirs[-1:] != term_starts(raft, commit_index)[-1:]:
         raise diverged(sender, commit_index)
@@ -179,7 +179,7 @@ def is_uploading(raft: RaftState) -> bool:
 def on_snapshot_reply(raft: RaftState, progress: PeerProgress, reply: SnapshotReply) -> None:
     """Repair a keeper's copy, or finish a transfer, for which it sends no `AppendReply`."""
     sent = progress.snapshot or progress.upload
-    if not reply.digest:
+    if reply.asks_for_snapshot:
         newest = 0 if raft.snapshot is None else raft.snapshot.index
         if newest < reply.offset <= raft.applied_index:
             raft.wants_snapshot = True

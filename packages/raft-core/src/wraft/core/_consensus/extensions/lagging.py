@@ -5,6 +5,7 @@ not replied for longer than that. Only the leader can know this. It names these 
 AppendEntries, so that all members report the same status. The algorithm does not depend on it.
 """
 
+from wraft.core._consensus.extension_state import Heartbeat
 from wraft.core._consensus.state import Leadership, RaftState
 from wraft.core._types import NodeId
 from wraft.core._wire.messages import AppendEntries
@@ -18,7 +19,7 @@ def on_append_entries(raft: RaftState, message: AppendEntries) -> None:
 
 def on_term_start(raft: RaftState) -> None:
     """Forget the heartbeats of an earlier term."""
-    raft.lagging.commits.clear()
+    raft.lagging.heartbeats.clear()
 
 
 def on_resigning(raft: RaftState) -> None:
@@ -28,12 +29,13 @@ def on_resigning(raft: RaftState) -> None:
 
 def on_heartbeat(raft: RaftState, leadership: Leadership) -> None:
     """Find the voters that lag. One that lagged under an earlier leader must first catch up."""
-    config, commits = raft.config, raft.lagging.commits
+    config, heartbeats = raft.config, raft.lagging.heartbeats
     limit = raft.now - config.storage_timeout
-    commits.append((raft.now, raft.commit_index))
-    while len(commits) > 1 and commits[1][0] <= limit:
-        commits.popleft()
-    due = commits[0][1] if commits[0][0] <= limit else 0
+    heartbeats.append(Heartbeat(sent_at=raft.now, commit_index=raft.commit_index))
+    while len(heartbeats) > 1 and heartbeats[1].sent_at <= limit:
+        heartbeats.popleft()
+    oldest = heartbeats[0]
+    due = oldest.commit_index if oldest.sent_at <= limit else 0
     heard_limit = limit - raft.leader_timeout()
     raft.lagging.voters = tuple(
         voter

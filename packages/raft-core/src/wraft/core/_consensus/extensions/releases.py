@@ -10,8 +10,8 @@ Where members cannot be restarted in turn, one offer suffices: see
 A cluster that began without a release never gets one, as nobody knows what code applied its log.
 
 A member may still receive an entry that it cannot apply, for example if it was started with an
-older program. Its state stops advancing until it is restarted with a newer one, but it still stores
-entries and votes, so the cluster loses no fault tolerance. Meanwhile it should not lead, because a
+older program. Its state stops advancing until a restart or a snapshot, but it still stores entries
+and votes, so the cluster loses no fault tolerance. Meanwhile it should not lead, because a
 leader returns the results of commands:
 
 - A leader that cannot apply an entry transfers its leadership.
@@ -39,7 +39,7 @@ def on_apply_failed(raft: RaftState, item: ApplyFailed) -> None:
     raft.reconsider_members()
 
 
-def may_lead(raft: RaftState, member: NodeId) -> bool:
+def can_apply(raft: RaftState, member: NodeId) -> bool:
     """Whether a member can apply all entries, as far as this one knows."""
     if member == raft.node_id:
         return raft.releases.can_apply
@@ -51,7 +51,7 @@ def sees_able_member(raft: RaftState) -> bool:
     configuration = raft.configuration
     serves_learners = configuration.keepers or raft.config.switch_immediately
     return any(
-        may_lead(raft, peer)
+        can_apply(raft, peer)
         for peer in configuration.replicas & raft.connected
         if serves_learners or peer in configuration.all_voters or _switches_immediately(raft, peer)
     )
@@ -78,7 +78,7 @@ def lets_others_campaign(raft: RaftState) -> bool:
 def outdated_members(raft: RaftState) -> frozenset[NodeId]:
     """Return the members that cannot apply all entries, as far as this one knows."""
     return frozenset(
-        replica for replica in raft.configuration.replicas if not may_lead(raft, replica)
+        replica for replica in raft.configuration.replicas if not can_apply(raft, replica)
     )
 
 
@@ -101,8 +101,7 @@ def forget_offers(raft: RaftState) -> None:
 def own_upgrade(raft: RaftState) -> tuple[Release, Release] | None:
     """Return the cluster's release and this member's, if this member offers to switch."""
     upgrade = raft.releases.upgrade
-    is_current = upgrade is not None and upgrade[0] == raft.configuration.release
-    return upgrade if is_current and raft.releases.can_apply else None
+    return upgrade if _offered(raft, upgrade) and raft.releases.can_apply else None
 
 
 def next_release(raft: RaftState) -> Release | None:
@@ -135,10 +134,18 @@ def _offers(raft: RaftState) -> dict[NodeId, Release]:
     upgrades = {peer: header.upgrade for peer, header in raft.headers.items()}
     upgrades[raft.node_id] = own_upgrade(raft)
     return {
-        member: upgrade[1]
+        member: release
         for member in sorted(raft.configuration.replicas)
-        if (upgrade := upgrades.get(member)) and upgrade[0] == raft.configuration.release
+        if (release := _offered(raft, upgrades.get(member)))
     }
+
+
+def _offered(raft: RaftState, upgrade: tuple[Release, Release] | None) -> Release | None:
+    """Return the release that an upgrade leads to, if it starts from the cluster's."""
+    if upgrade is None:
+        return None
+    old, new = upgrade
+    return new if old == raft.configuration.release else None
 
 
 def _newest(offers: dict[NodeId, Release]) -> Release | None:

@@ -40,98 +40,100 @@ TOLERANCE: Final = 2
 def on_term_start(raft: RaftState, leadership: Leadership) -> None:
     """Start without a quorum."""
     if raft.config.thrifty_delay:
-        leadership.thrifty = FastQuorum(committed_at=raft.now)
+        leadership.fast_quorum = FastQuorum(committed_at=raft.now)
 
 
-def schedule_notice(raft: RaftState, leadership: Leadership, fast: FastQuorum) -> None:
+def schedule_notice(raft: RaftState, leadership: Leadership, fast_quorum: FastQuorum) -> None:
     """Announce a new commit index with the next batch, or immediately if it follows a pause.
 
     People would notice the delay of a single change.
     """
-    follows_pause = raft.now - fast.committed_at > raft.config.heartbeat_interval
+    follows_pause = raft.now - fast_quorum.committed_at > raft.config.heartbeat_interval
     leadership.notice_deadline = raft.now if follows_pause else raft.now + raft.config.thrifty_delay
-    fast.committed_at = raft.now
+    fast_quorum.committed_at = raft.now
 
 
 def limit_compaction(raft: RaftState, index: Index) -> Index:
     """Return how far up to `index` the log may be compacted: held-back entries must stay."""
-    fast = None if raft.leadership is None else raft.leadership.thrifty
-    return index if fast is None else min(index, fast.sent_to_all)
+    fast_quorum = None if raft.leadership is None else raft.leadership.fast_quorum
+    return index if fast_quorum is None else min(index, fast_quorum.sent_to_all)
 
 
 def start_sending(
-    raft: RaftState, leadership: Leadership, fast: FastQuorum, *, to_all: bool
+    raft: RaftState, leadership: Leadership, fast_quorum: FastQuorum, *, to_all: bool
 ) -> frozenset[NodeId] | None:
-    """Return None to hold back from `fast.others`, or else the voters that lack a read round.
+    """Return the voters that lack a read round, or None to hold back from the other peers.
 
     :param to_all: all peers get a message in this step anyway
     """
     if raft.log.last_index >= raft.pending_writes.first_unwritten:  # This step writes entries.
-        fast.own_time.on_sent(raft.log.last_index, raft.now)
+        fast_quorum.own_time.on_sent(raft.log.last_index, raft.now)
     if (
         to_all
         or raft.now >= leadership.batch_deadline
-        or raft.configuration is not fast.configuration
+        or raft.configuration is not fast_quorum.configuration
     ):
-        _choose(raft, leadership, fast)
-    elif fast.others:
+        _choose(raft, leadership, fast_quorum)
+    elif fast_quorum.others:
         return None
-    fast.sent_to_all = raft.log.last_index
+    fast_quorum.sent_to_all = raft.log.last_index
     leadership.batch_deadline = inf
-    asked, fast.lacks_round = fast.lacks_round, frozenset()
+    asked, fast_quorum.lacks_round = fast_quorum.lacks_round, frozenset()
     return asked
 
 
-def hold_back(raft: RaftState, leadership: Leadership, fast: FastQuorum) -> bool:
+def hold_back(raft: RaftState, leadership: Leadership, fast_quorum: FastQuorum) -> bool:
     """After sending to the quorum: schedule the next batch, or return False to send it now.
 
     That is necessary if a member of the quorum could not be sent all new entries.
     """
     last = raft.log.last_index
-    for peer in fast.peers:
+    for peer in fast_quorum.peers:
         progress = leadership.progress[peer]
         if progress.next_index <= last or progress.state is not REPLICATE:
-            fast.members, fast.others = None, frozenset()
+            fast_quorum.members, fast_quorum.others = None, frozenset()
             return False
     if leadership.round_starts:
-        fast.lacks_round = fast.others & raft.configuration.all_voters
-    if leadership.batch_deadline == inf and (last > fast.sent_to_all or fast.lacks_round):
+        fast_quorum.lacks_round = fast_quorum.others & raft.configuration.all_voters
+    holds_back = last > fast_quorum.sent_to_all or fast_quorum.lacks_round
+    if holds_back and leadership.batch_deadline == inf:
         leadership.batch_deadline = raft.now + raft.config.thrifty_delay
     return True
 
 
-def _choose(raft: RaftState, leadership: Leadership, fast: FastQuorum) -> None:
+def _choose(raft: RaftState, leadership: Leadership, fast_quorum: FastQuorum) -> None:
     """Choose the fastest quorum, unless the current one is not much slower."""
     configuration = raft.configuration
-    if configuration is not fast.configuration:
-        fast.configuration = configuration
-        fast.members = None
+    if configuration is not fast_quorum.configuration:
+        fast_quorum.configuration = configuration
+        fast_quorum.members = None
     times = {
-        voter: _expected_time(raft, leadership, fast, voter) for voter in configuration.all_voters
+        voter: _expected_time(raft, leadership, fast_quorum, voter)
+        for voter in configuration.all_voters
     }
     ranking = sorted(times, key=lambda voter: (times[voter], voter != raft.node_id, voter))
     quorum: frozenset[NodeId] = frozenset()
     for half in (configuration.voters, configuration.outgoing):
         quorum = quorum.union([voter for voter in ranking if voter in half][: len(half) // 2 + 1])
     slowest = max(times[member] for member in quorum)
-    if fast.members is not None:
-        present = max(times[member] for member in fast.members)
+    if fast_quorum.members is not None:
+        present = max(times[member] for member in fast_quorum.members)
         if present <= TOLERANCE * slowest:
-            slowest, quorum = present, fast.members
+            slowest, quorum = present, fast_quorum.members
     if slowest < raft.config.heartbeat_interval:
-        fast.members = quorum
-        fast.peers = quorum - {raft.node_id}
-        fast.others = frozenset(leadership.progress) - quorum
+        fast_quorum.members = quorum
+        fast_quorum.peers = quorum - {raft.node_id}
+        fast_quorum.others = frozenset(leadership.progress) - quorum
     else:
-        fast.members, fast.others = None, frozenset()
+        fast_quorum.members, fast_quorum.others = None, frozenset()
 
 
 def _expected_time(
-    raft: RaftState, leadership: Leadership, fast: FastQuorum, member: NodeId
+    raft: RaftState, leadership: Leadership, fast_quorum: FastQuorum, member: NodeId
 ) -> float:
     if member == raft.node_id:
-        return fast.own_time.expected(raft.now)
+        return fast_quorum.own_time.expected(raft.now)
     progress = leadership.progress[member]
     is_heard = raft.now - progress.last_heard < 2 * raft.config.heartbeat_interval
     follows = is_heard and progress.state is REPLICATE and not progress.paused
-    return fast.response_times[member].expected(raft.now) if follows else inf
+    return fast_quorum.response_times[member].expected(raft.now) if follows else inf

@@ -36,7 +36,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from msgspec.structs import replace
 
-from wraft.core._config import STABLE
+from wraft.core._config import LOWEST_PRIORITY, STABLE
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.extensions.idle_heartbeats import reply_timeout
 from wraft.core._consensus.extensions.releases import outdated_members
@@ -75,20 +75,20 @@ def next_configuration(
         ready = frozenset(learner for learner in ready if ranking.priority_of(learner) >= STABLE)
         if changed := _next_without_transient(raft, leadership, ranking, ready, target_size):
             return changed
-    gone = [
+    replaceable = [
         voter for voter in disconnected if voter in lost or _has_left(configuration, ranking, voter)
     ]
-    if gone:
+    if replaceable:
         successors = with_own_names(raft, ready)
-        candidates = _candidates(raft, leadership, ranking, ready)
+        promotable = _promotable(raft, leadership, ranking, ready)
         changed = (
             next_replacement(configuration, caught_up=successors, lost=lost)
-            or next_substitution(configuration, caught_up=candidates, lost=gone)
+            or next_substitution(configuration, caught_up=promotable, replaceable=replaceable)
             # A volatile learner is still better than a volatile voter that is gone forever.
             or next_substitution(
                 configuration,
-                caught_up=_candidates(raft, leadership, ranking, volatile),
-                lost=[*filter(ranking.is_volatile, gone)],
+                caught_up=_promotable(raft, leadership, ranking, volatile),
+                replaceable=[*filter(ranking.is_volatile, replaceable)],
             )
         )
         if changed is not None:
@@ -98,7 +98,7 @@ def next_configuration(
     return next_growth(
         configuration,
         connected=[peer for peer in new if may_join(raft, peer, own)],
-        caught_up=_candidates(raft, leadership, ranking, may_vote),
+        caught_up=_promotable(raft, leadership, ranking, may_vote),
         absent=[
             learner
             for learner in configuration.learners
@@ -168,8 +168,8 @@ def _next_without_transient(
         for voter in ranking.best_first(set(configuration.voters) - outdated_members(raft))
         if ranking.is_stable(voter) and _is_available(raft, leadership, voter)
     ]
-    candidates = _candidates(raft, leadership, ranking, ready)
-    learners = [learner for learner in candidates if _may_change(configuration, learner)]
+    promotable = _promotable(raft, leadership, ranking, ready)
+    learners = [learner for learner in promotable if _may_change(configuration, learner)]
     if not voters and not any(_has_stayed(raft, learner) for learner in learners):
         return None
     stable = [*voters, *learners][:target_size]
@@ -190,9 +190,9 @@ def _next_exchange(
     ]
     if not better or not all(_is_available(raft, leadership, voter) for voter in voters):
         return None
-    stable = [*ranking.best_first(voters), *_candidates(raft, leadership, ranking, better)]
-    priorities = {member: ranking.priority_of(member) for member in stable}
-    return next_exchange(raft.configuration, stable=stable, priorities=priorities)
+    ranked = [*ranking.best_first(voters), *_promotable(raft, leadership, ranking, better)]
+    priorities = {member: ranking.priority_of(member) for member in ranked}
+    return next_exchange(raft.configuration, ranked=ranked, priorities=priorities)
 
 
 def _has_left(configuration: Configuration, ranking: Ranking, voter: NodeId) -> bool:
@@ -218,7 +218,7 @@ def _has_stayed(raft: RaftState, learner: NodeId) -> bool:
     return raft.connected_since[learner] <= raft.now - raft.config.replacement_timeout
 
 
-def _candidates(
+def _promotable(
     raft: RaftState, leadership: Leadership, ranking: Ranking, ready: Iterable[NodeId]
 ) -> list[NodeId]:
     """Return the learners that the leader may promote, best first."""
@@ -234,7 +234,8 @@ def _is_absent(raft: RaftState, leadership: Leadership, learner: NodeId, own: He
     """Whether to drop a learner: it is gone, or belongs to another cluster."""
     if learner in raft.connected:
         return not may_join(raft, learner, own)
-    returned = name_of(learner) and name_of(learner) in map(name_of, raft.connected)
+    name = name_of(learner)
+    returned = name != UNNAMED and name in map(name_of, raft.connected)
     timeout = raft.config.replacement_timeout if returned else raft.config.learner_timeout
     return _is_silent(raft, leadership, learner, timeout)
 
@@ -243,19 +244,19 @@ def _is_absent(raft: RaftState, leadership: Leadership, learner: NodeId, own: He
 
 
 def next_substitution(
-    configuration: Configuration, *, caught_up: Iterable[NodeId], lost: Collection[NodeId]
+    configuration: Configuration, *, caught_up: Iterable[NodeId], replaceable: Collection[NodeId]
 ) -> Configuration | None:
-    """Return the configuration in which learners replace lost voters, or None.
+    """Return the configuration in which learners replace voters that are gone, or None.
 
-    The lost ones become learners.
+    Those become learners.
 
     :param caught_up: the learners that can become voters, best first
-    :param lost: the voters that are gone; a transient one counts even if it has only just left
+    :param replaceable: the lost voters, and the transient ones that have only just left
     """
     if configuration.is_joint:
         return None
     ready = [learner for learner in caught_up if _may_change(configuration, learner)]
-    gone = sorted(set(configuration.voters).intersection(lost))
+    gone = sorted(set(configuration.voters).intersection(replaceable))
     return _exchange(configuration, dict(zip(gone, ready, strict=False)))
 
 
@@ -276,25 +277,25 @@ def next_without_transient(
 
 
 def next_exchange(
-    configuration: Configuration, *, stable: Sequence[NodeId], priorities: Mapping[NodeId, int]
+    configuration: Configuration, *, ranked: Sequence[NodeId], priorities: Mapping[NodeId, int]
 ) -> Configuration | None:
     """Return the configuration in which a learner replaces a less suitable voter, or None.
 
     All voters must be connected.
 
-    :param stable: the voters, and the learners that can become voters and have been connected for
+    :param ranked: the voters, and the learners that can become voters and have been connected for
         `Config.replacement_timeout`; best first
     :param priorities: the `Config.voter_priority` of each of these
     """
     if configuration.is_joint:
         return None
-    learners = [member for member in stable if _may_change(configuration, member)]
-    voters = [member for member in stable if member in configuration.voters]
+    learners = [member for member in ranked if _may_change(configuration, member)]
+    voters = [member for member in ranked if member in configuration.voters]
     voters = [voter for voter in voters if voter not in configuration.chosen]
     if not learners or not voters:
         return None
     best, worst = learners[0], voters[-1]
-    least = STABLE if len(configuration.voters) == 1 else 0
+    least = STABLE if len(configuration.voters) == 1 else LOWEST_PRIORITY
     if priorities[best] <= priorities[worst] or priorities[best] < least:
         return None
     return _exchange(configuration, {worst: best})
@@ -337,7 +338,7 @@ def next_growth(
     A peer with the name of a disconnected voter may soon replace it, so it becomes a learner even
     beyond `max_members`.
 
-    :param connected: all connected peers, members or not
+    :param connected: the connected peers that may join. Those that are members are ignored
     :param caught_up: the learners that can become voters, best first
     :param absent: the learners to drop
     :param disconnected: the voters that are not connected
@@ -386,7 +387,7 @@ def next_replacement(
     if configuration.is_joint or not lost:
         return None
     ready = sorted(set(caught_up) & set(configuration.learners))
-    new = {name_of(learner): learner for learner in ready if name_of(learner)}
+    new = {name_of(learner): learner for learner in ready if name_of(learner) != UNNAMED}
     voters = set(configuration.voters)
     for voter in sorted(voters.intersection(lost)):
         successor = new.pop(name_of(voter), None)
@@ -419,7 +420,7 @@ def may_be_successor(raft: RaftState, leadership: Leadership, learner: NodeId) -
     since both are then running, or if another voter with that name is running (`with_own_names`).
     """
     name = name_of(learner)
-    if not name or name == name_of(raft.node_id):
+    if name in (UNNAMED, name_of(raft.node_id)):
         return False
     joined = next(index for index, known in raft.configurations if learner in known.members)
     others = {

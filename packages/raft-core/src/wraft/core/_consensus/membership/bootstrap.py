@@ -20,8 +20,9 @@ from wraft.core._consensus.effects import Bootstrap
 from wraft.core._consensus.extensions import amnesia
 from wraft.core._consensus.membership.other_clusters import own_header
 from wraft.core._consensus.state import RaftState
-from wraft.core._types import CONFIGURATION, Entry, NodeId
+from wraft.core._types import CONFIGURATION, NO_CLUSTER, Entry, NodeId
 from wraft.core._wire.messages import LogSummary, LogSurvey
+from wraft.core.errors import OperationRefused
 
 
 def peers_in_cluster(raft: RaftState) -> tuple[NodeId, ...]:
@@ -29,18 +30,27 @@ def peers_in_cluster(raft: RaftState) -> tuple[NodeId, ...]:
     if raft.configuration.voters:
         return ()
     headers = raft.headers
-    return tuple(peer for peer in sorted(raft.connected & headers.keys()) if headers[peer].cluster)
+    greeted = sorted(raft.connected & headers.keys())
+    return tuple(peer for peer in greeted if headers[peer].cluster != NO_CLUSTER)
 
 
-def why_cannot_bootstrap(raft: RaftState) -> str | None:
-    """Return why this member must not bootstrap, or None if it knows of no cluster."""
+def check_no_cluster(raft: RaftState) -> None:
+    """Check that this member may bootstrap.
+
+    :raises OperationRefused: it is in a cluster, or knows of one
+    """
     if raft.configuration.voters:
-        return f"this member is in the cluster {own_header(raft).cluster_id} already"
+        raise OperationRefused(
+            f"this member is in the cluster {own_header(raft).cluster_id} already"
+        )
     if peers := peers_in_cluster(raft):
-        return f"the cluster already exists, with the member {peers[0]}: this member joins it"
+        raise OperationRefused(
+            f"the cluster already exists, with the member {peers[0]}: this member joins it"
+        )
     if raft.term or raft.amnesia.recovering:
-        return "this member has had contact with a cluster, and is waiting for its leader"
-    return None
+        raise OperationRefused(
+            "this member has had contact with a cluster, and is waiting for its leader"
+        )
 
 
 def awaits_voters(raft: RaftState) -> bool:
@@ -53,10 +63,12 @@ def awaits_voters(raft: RaftState) -> bool:
 
 def on_bootstrap(raft: RaftState, item: Bootstrap) -> None:
     """Append the first configuration, and campaign immediately: there can be no other leader."""
-    if why_cannot_bootstrap(raft) is not None:
+    try:
+        check_no_cluster(raft)
+    except OperationRefused:
         return
     first = Configuration(
-        (raft.node_id,),
+        voters=(raft.node_id,),
         cluster=item.cluster,
         awaits_voters=item.awaits_voters,
         app=raft.app,

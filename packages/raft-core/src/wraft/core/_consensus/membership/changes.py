@@ -26,10 +26,12 @@ from wraft.core._consensus.progress import PeerProgress
 from wraft.core._consensus.quorum import majority_value
 from wraft.core._consensus.state import CatchUpRound, Leadership, PendingChange, RaftState
 from wraft.core._types import (
+    ANY_INDEX,
     AUTOMATIC,
     CONFIGURATION,
     LOCAL,
     MAX_METADATA_BYTES,
+    NO_CHANGE,
     Entry,
     NodeId,
     is_keeper,
@@ -44,6 +46,7 @@ from wraft.core._wire.messages import (
     OperationReply,
     OperationStatus,
 )
+from wraft.core.errors import OperationRefused
 
 # --- changes that a client requests -------------------------------------------------------------
 
@@ -55,21 +58,21 @@ def on_change(
 
     :param origin: the member that forwards the request, or `LOCAL`
     """
-    change = leadership.change
-    if change is not None and change.request.name == request.name:
-        change.origin = origin
-        change.request = request
+    pending = leadership.pending_change
+    if pending is not None and pending.request.name == request.name:
+        pending.origin = origin
+        pending.request = request
         return
     configuration = raft.configuration
     if configuration.change != request.name and (
         request.expected_change != configuration.change
-        or request.expected_index not in (0, raft.configuration_index)
+        or request.expected_index not in (ANY_INDEX, raft.configuration_index)
     ):
         _reply(raft, origin, request, STALE, _why_stale(raft, request))
         return
     settled = raft.commit_index >= max(leadership.term_start, raft.configuration_index)
     if (
-        change is not None
+        pending is not None
         or not settled
         or configuration.is_joint
         or leadership.transfer is not None
@@ -77,12 +80,15 @@ def on_change(
         reason = "another change or a transfer is in progress, or the term has just started"
         _reply(raft, origin, request, TRY_AGAIN, reason)
         return
-    impossible = why_impossible(configuration, request.change)
-    if impossible is not None:
-        _reply(raft, origin, request, REFUSED, impossible)
+    try:
+        check_change(configuration, request.change)
+    except OperationRefused as error:
+        _reply(raft, origin, request, REFUSED, str(error))
         return
-    leadership.change = PendingChange(origin, request, raft.now + raft.config.catch_up_timeout)
-    _advance_change(raft, leadership, leadership.change)
+    leadership.pending_change = PendingChange(
+        origin=origin, request=request, deadline=raft.now + raft.config.catch_up_timeout
+    )
+    _advance_change(raft, leadership, leadership.pending_change)
 
 
 def _why_stale(raft: RaftState, request: ForwardedChange) -> str:
@@ -116,21 +122,21 @@ def _reply(
 def _finish_change(
     raft: RaftState,
     leadership: Leadership,
-    change: PendingChange,
+    pending: PendingChange,
     status: OperationStatus,
     reason: str = "",
 ) -> None:
-    leadership.change = None
-    _reply(raft, change.origin, change.request, status, reason)
+    leadership.pending_change = None
+    _reply(raft, pending.origin, pending.request, status, reason)
 
 
-def _advance_change(raft: RaftState, leadership: Leadership, change: PendingChange) -> None:
+def _advance_change(raft: RaftState, leadership: Leadership, pending: PendingChange) -> None:
     """Take the next step of a change. All configurations in the log must be committed."""
-    name = change.request.name
+    name = pending.request.name
     configuration = raft.configuration
-    target = apply_change(configuration, change.request.change, name)
+    target = apply_change(configuration, pending.request.change, name)
     if replace(target, change=configuration.change) == configuration:
-        _finish_change(raft, leadership, change, DONE)
+        _finish_change(raft, leadership, pending, DONE)
         return
     ready = {*configuration.voters, raft.node_id, *caught_up(raft, leadership)}
     behind = sorted(set(target.voters) - ready)
@@ -138,19 +144,19 @@ def _advance_change(raft: RaftState, leadership: Leadership, change: PendingChan
         if missing := _missing_voters(raft, leadership, target):
             silent = ", ".join(missing)
             reason = f"the new voters would have no majority: {silent} cannot be reached"
-            _finish_change(raft, leadership, change, REFUSED, reason)
+            _finish_change(raft, leadership, pending, REFUSED, reason)
         else:
-            append(raft, leadership, configuration.first_step_to(target), change)
-    elif raft.now >= change.deadline:
+            append(raft, leadership, configuration.first_step_to(target), pending)
+    elif raft.now >= pending.deadline:
         reason = (
             f"{', '.join(behind)} did not catch up within {raft.config.catch_up_timeout:g} s; "
             "the voters are unchanged"
         )
-        _finish_change(raft, leadership, change, REFUSED, reason)
+        _finish_change(raft, leadership, pending, REFUSED, reason)
     elif not configuration.members.issuperset(behind):
         learners = {*configuration.learners, *behind}
         target = configuration.with_members(configuration.voters, learners)
-        append(raft, leadership, replace(target, change=name), change)
+        append(raft, leadership, replace(target, change=name), pending)
 
 
 def _missing_voters(raft: RaftState, leadership: Leadership, target: Configuration) -> list[NodeId]:
@@ -186,9 +192,9 @@ def reconfigure(raft: RaftState, leadership: Leadership) -> None:
     if configuration.is_joint:
         append(raft, leadership, configuration.leave_joint())
         return
-    if leadership.change is not None and raft.releases.can_apply:
-        _advance_change(raft, leadership, leadership.change)
-        if leadership.change is not None:
+    if leadership.pending_change is not None and raft.releases.can_apply:
+        _advance_change(raft, leadership, leadership.pending_change)
+        if leadership.pending_change is not None:
             return
     if transfer.should_hand_over(raft):
         transfer.hand_over(raft, leadership)
@@ -218,7 +224,10 @@ def switch_release(raft: RaftState, leadership: Leadership) -> None:
 
 
 def _set_quota(raft: RaftState, leadership: Leadership) -> None:
-    """The quota is in the log, so all members reject the same commands, whatever their settings."""
+    """Append a configuration with this leader's quota, if it differs.
+
+    The quota is in the log so that all members reject the same commands, whatever their settings.
+    """
     configuration, wanted = raft.configuration, raft.config.quota_bytes
     if (
         wanted not in (0, configuration.quota_bytes)
@@ -240,7 +249,7 @@ def append(
         via = raft.node_id if requested.origin == LOCAL else requested.origin
     index = raft.log.last_index + 1
     data = encode_configuration(replace(configuration, by=by, via=via))
-    leadership.uncommitted_bytes += len(data)
+    leadership.unapplied_bytes += len(data)
     raft.append((Entry(index=index, term=raft.term, kind=CONFIGURATION, data=data),))
     update_progress(raft, leadership)
 
@@ -273,10 +282,14 @@ def _update_rounds(raft: RaftState, leadership: Leadership) -> None:
     for learner in _learners(raft):
         current = rounds.get(learner)
         if current is None:
-            rounds[learner] = CatchUpRound(raft.log.last_index, raft.now, keeps_up=False)
+            rounds[learner] = CatchUpRound(
+                goal=raft.log.last_index, started=raft.now, keeps_up=False
+            )
         elif leadership.progress[learner].match_index >= current.goal:
             in_time = raft.now - current.started < limit
-            rounds[learner] = CatchUpRound(raft.log.last_index, raft.now, keeps_up=in_time)
+            rounds[learner] = CatchUpRound(
+                goal=raft.log.last_index, started=raft.now, keeps_up=in_time
+            )
         elif raft.now - current.started >= limit:
             current.keeps_up = False
 
@@ -341,20 +354,26 @@ def _chosen(configuration: Configuration, change: MembersChange) -> tuple[NodeId
     return (*kept[max(surplus, 0) :], *sorted(named))
 
 
-def why_impossible(configuration: Configuration, change: MembersChange) -> str | None:
-    """Return why the change is impossible, or None if it is possible.
+def check_change(configuration: Configuration, change: MembersChange) -> None:
+    """Check that a change is possible.
 
     A change that has already been made is possible: the client may have retried its request.
+
+    :raises OperationRefused: it is impossible
     """
     named = Counter([*change.add, *change.demote, *change.remove])
     if not named and change.target_size is None and not change.metadata and change.keepers is None:
-        return "the change is empty"
+        raise OperationRefused("the change is empty")
     if any(map(is_keeper, named)) or not all(map(is_keeper, change.keepers or ())):
-        return "keepers are changed as a set, separately from members: use set_keepers"
+        raise OperationRefused(
+            "keepers are changed as a set, separately from members: use set_keepers"
+        )
     if configuration.keepers and change.add:
-        return "only keepers vote in this cluster, so a member cannot become a voter"
+        raise OperationRefused(
+            "only keepers vote in this cluster, so a member cannot become a voter"
+        )
     if change.target_size is not None and change.target_size < 0:
-        return f"the target size must not be negative: {change.target_size}"
+        raise OperationRefused(f"the target size must not be negative: {change.target_size}")
     known = configuration.members | set(configuration.tombstones)
     for members, reason in (
         ({member for member, times in named.items() if times > 1}, "named more than once"),
@@ -372,20 +391,19 @@ def why_impossible(configuration: Configuration, change: MembersChange) -> str |
         ),
     ):
         if members:
-            return f"{', '.join(sorted(members)):.1000}: {reason}"
-    return _why_invalid(configuration, apply_change(configuration, change, ""))
+            raise OperationRefused(f"{', '.join(sorted(members)):.1000}: {reason}")
+    _check_target(configuration, apply_change(configuration, change, NO_CHANGE))
 
 
-def _why_invalid(configuration: Configuration, target: Configuration) -> str | None:
+def _check_target(configuration: Configuration, target: Configuration) -> None:
     if not target.voters:
-        return "a cluster needs at least one voter"
+        raise OperationRefused("a cluster needs at least one voter")
     grows = target.members - configuration.members
     if grows and encoded_size(replace(target, metadata=())) > MAX_CONFIGURATION_BYTES:
-        return f"{len(target.members)} members are too many: remove some first"
+        raise OperationRefused(f"{len(target.members)} members are too many: remove some first")
     size = encoded_size(target.metadata)
     if size > MAX_METADATA_BYTES and size > encoded_size(configuration.metadata):
-        return (
+        raise OperationRefused(
             f"the cluster's metadata, such as its tokens, needs {size} bytes, but is limited to "
             f"{MAX_METADATA_BYTES}: delete some first"
         )
-    return None

@@ -21,7 +21,15 @@ from wraft.core._config import STABLE
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.extensions.releases import own_upgrade
 from wraft.core._consensus.state import RaftState
-from wraft.core._types import ANY_APP, DRAFT, NO_SURVIVOR, NodeId, generation_of, is_keeper
+from wraft.core._types import (
+    ANY_APP,
+    DRAFT,
+    NO_CLUSTER,
+    NO_SURVIVOR,
+    NodeId,
+    generation_of,
+    is_keeper,
+)
 from wraft.core._wire.messages import NO_HEADER, Header
 from wraft.core.errors import WrongApp
 
@@ -56,7 +64,7 @@ def own_header(raft: RaftState) -> Header:
 def are_separate(own: Header, other: Header) -> bool:
     """Whether the headers belong to different clusters."""
     if own.cluster != other.cluster:
-        return bool(own.cluster and other.cluster)
+        return NO_CLUSTER not in (own.cluster, other.cluster)
     survivors = {own.survivor, other.survivor} - {NO_SURVIVOR}
     return len(survivors) == 2 and own.generation == other.generation
 
@@ -71,44 +79,45 @@ def are_other_apps(first: str, second: str) -> bool:
     return first != second and ANY_APP not in (first, second)
 
 
-def wrong_app(what: str, its_app: str, own_app: str) -> WrongApp:
+def wrong_app(subject: str, its_app: str, own_app: str) -> WrongApp:
     """Return the error for a member that has found the cluster or the journal of another app."""
     return WrongApp(
-        f'{what} belongs to the app "{its_app}", but this program is "{own_app}", so nothing was '
-        "changed. Give each app its own cluster key and storage. If you only renamed the State "
+        f'{subject} belongs to the app "{its_app}", but this program is "{own_app}", so nothing '
+        "was changed. Give each app its own cluster key and storage. If you only renamed the State "
         f'class, add this to it: app_name: ClassVar[str] = "{its_app}"'
     )
 
 
-def wrong_mode(what: str, *, is_draft: bool) -> WrongApp:
+def wrong_mode(subject: str, *, is_draft: bool) -> WrongApp:
     """Return the error for a member that expects real data and has found a draft, or vice versa.
 
-    :param is_draft: whether `what` is the draft
+    :param is_draft: whether `subject` is the draft
     """
     if is_draft:
         return WrongApp(
-            f"{what} is a draft, but this member expects real data, so nothing was changed. To "
+            f"{subject} is a draft, but this member expects real data, so nothing was changed. To "
             "continue the draft, pass draft=True or --draft. To keep its data for real, promote a "
             "backup of it: see docs/how_to/drafts.md"
         )
     return WrongApp(
-        f"{what} is real, and has or expects other members, so it cannot become a draft. Nothing "
-        "was changed. Remove draft=True or --draft, or give the draft its own storage and key"
+        f"{subject} is real, and has or expects other members, so it cannot become a draft. "
+        "Nothing was changed. Remove draft=True or --draft, or give the draft its own storage "
+        "and key"
     )
 
 
-def check_app(what: str, its: Header | Configuration, own: Header) -> None:
+def check_app(subject: str, found: Header | Configuration, own: Header) -> None:
     """Check that a cluster or a peer has this member's app, and is a draft only if this one is.
 
-    :raises WrongApp: a member with this header must not join `what`
+    :raises WrongApp: a member with this header must not join `subject`
     """
-    if are_other_apps(its.app, own.app):
-        raise wrong_app(what, its.app, own.app)
-    if its.app != ANY_APP and its.is_draft != own.is_draft:
-        raise wrong_mode(what, is_draft=its.is_draft)
+    if are_other_apps(found.app, own.app):
+        raise wrong_app(subject, found.app, own.app)
+    if found.app != ANY_APP and found.is_draft != own.is_draft:
+        raise wrong_mode(subject, is_draft=found.is_draft)
 
 
-def why_refused(own: Header, other: Header) -> str | None:
+def why_incompatible(own: Header, other: Header) -> str | None:
     """Return why two members' apps are incompatible, or None."""
     if are_other_apps(own.app, other.app):
         return f'it belongs to the app "{other.app}", and this member to "{own.app}"'
@@ -131,4 +140,4 @@ def may_join(raft: RaftState, peer: NodeId, own: Header) -> bool:
         return raft.now - raft.connected_since[peer] >= raft.config.election_timeout
     if header == own:  # The common case.
         return True
-    return not are_separate(own, header) and why_refused(own, header) is None
+    return not are_separate(own, header) and why_incompatible(own, header) is None

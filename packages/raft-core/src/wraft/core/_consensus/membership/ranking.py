@@ -14,7 +14,7 @@ from collections.abc import Collection, Iterable
 from math import inf
 from typing import Final
 
-from wraft.core._config import STABLE, TRANSIENT
+from wraft.core._config import LOWEST_PRIORITY, STABLE, TRANSIENT
 from wraft.core._consensus.extensions.releases import outdated_members
 from wraft.core._consensus.membership.other_clusters import own_header
 from wraft.core._consensus.state import RaftState
@@ -58,7 +58,7 @@ class Ranking:
         if not header.is_volatile:
             return header.voter_priority
         if not self.admits_volatile:
-            return 0
+            return LOWEST_PRIORITY
         if self._has_enough_volatile:
             return header.voter_priority
         return min(header.voter_priority, TRANSIENT)

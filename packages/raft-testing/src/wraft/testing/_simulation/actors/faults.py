@@ -32,12 +32,12 @@ class MemberFaults(Actor):
         self._repeat_at_member("shutdown", profile.shutdown_every, self._shut_down)
         self._repeat_at_member("snapshot", profile.snapshot_every, self._take_snapshot)
 
-    def crash(self, one: NodeId, rng: Random) -> None:
+    def crash(self, victim: NodeId, rng: Random) -> None:
         """Crash one member, or all of them."""
         cluster = self._cluster
         profile = self._profile
         everyone = rng.random() < profile.crash_all
-        for name in cluster.started if everyone else [one]:
+        for name in cluster.started if everyone else [victim]:
             cluster.record("crash", name)
             cluster.crash(name)
             # Sometimes it restarts before any other member has noticed.
@@ -197,9 +197,9 @@ class Partitions(Actor):
         """Choose the links between two groups, a random subset, or those between two members."""
         kind = rng.random()
         if kind < 0.5:
-            one = self._cluster.pick(rng)
-            if one is not None and rng.random() < 0.6:
-                side = {one}
+            isolated = self._cluster.pick(rng)
+            if isolated is not None and rng.random() < 0.6:
+                side = {isolated}
             else:
                 side = set(rng.sample(names, rng.randint(1, len(names) - 1)))
             links = links_between(side, names)
@@ -209,8 +209,8 @@ class Partitions(Actor):
         if kind < 0.75:
             links = [(name, other) for name in names for other in names if name != other]
             return rng.sample(links, rng.randint(1, max(1, len(links) // 2)))
-        one, other = rng.sample(names, 2)
-        return [(one, other), (other, one)]
+        first, second = rng.sample(names, 2)
+        return [(first, second), (second, first)]
 
     def isolate_leader(self, rng: Random) -> None:
         """Disconnect a leader from its peers, one by one. Its clock is slow, so it notices late.

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 from wraft.core import is_keeper
 from wraft.core.errors import MissingRelease, StorageFull, StorageInUse
 from wraft.core.recovery import force_new_cluster
-from wraft.storage.localstorage import free_space
+from wraft.storage.localstorage import free_units
 from wraft.transport.common import Durability, Kind
 from wraft.web import html as h
 from wraft.web._shell.model.borrowed_state import BorrowedState, Stopwatch
@@ -351,7 +351,7 @@ class Presenter:
         store = self.store
         if store.durability is Durability.DISK:
             return None
-        return free_space(store.area, store.app, store.name, self.room.internals.storage_used)
+        return free_units(store.area, store.app, store.name, self.room.internals.storage_used)
 
     def _view(self) -> h.Child:
         """Return the banners, the bar, and the dialogs that they open."""

@@ -16,7 +16,7 @@ from wraft.transport.common import (
     PeerState,
     PeerStats,
 )
-from wraft.transport.common.fencing import Comparison
+from wraft.transport.common.fencing import Recency
 from wraft.transport.common.peer_protocol import LEAVING, Channel, PeerProtocol
 from wraft.transport.common.peer_table import PeerTable
 from wraft.transport.common.settings import IceServer
@@ -178,14 +178,14 @@ class WebRTCPeers(PeerTable[WebRTCSession]):
     def _on_connected(self, protocol: PeerProtocol) -> None:
         peer = protocol.peer
         new, former = self._attempts[peer], self.current.get(peer)
-        comparison = self.fence.seen.add(peer, protocol.peer_incarnation)
-        if comparison is Comparison.OLDER:
+        recency = self.fence.seen.add(peer, protocol.peer_incarnation)
+        if recency is Recency.OLDER:
             self.negotiator.on_lost(self.clock(), peer, new.offer)
             self.drop_older(new)
             self.schedule()
             return
         self.negotiator.on_connected(self.clock(), peer, new.offer)
-        if former is not None and comparison is Comparison.NEWER:
+        if former is not None and recency is Recency.NEWER:
             self.drop_older(former)
             self.schedule()
         elif former is not None:

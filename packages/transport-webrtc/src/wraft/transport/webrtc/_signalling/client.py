@@ -11,7 +11,7 @@ import msgspec
 
 from wraft.transport.common.dialing import retry_delay
 from wraft.transport.common.introducer_addresses import address_for_room, public_address
-from wraft.transport.common.peer_protocol import Liveness, Verdict
+from wraft.transport.common.peer_protocol import Liveness, RoundResult
 from wraft.transport.common.signalling import (
     PROTOCOL,
     RETRY_SOON,
@@ -148,11 +148,11 @@ class IntroducerClient:
         if self._phase is _Phase.CLOSED:
             self.connect()
             return
-        verdict = self._liveness.end_round(now) if self._phase is _Phase.JOINED else Verdict.DEAD
+        result = self._liveness.end_round(now) if self._phase is _Phase.JOINED else RoundResult.DEAD
         self.deadline = now + PING_INTERVAL
-        if verdict is Verdict.PING:
+        if result is RoundResult.PING:
             self._send({"type": "ping"})
-        elif verdict is Verdict.DEAD:
+        elif result is RoundResult.DEAD:
             self._retry_later()
 
     # ------------------------------------------------------------------------ reports of the socket
