@@ -129,9 +129,8 @@ def find_effects(files: Mapping[str, str], state: str) -> list[Effect]:
     :param files: the source of each module, by its path
     :param state: the name of the State's class
     """
-    return sorted(
-        _EffectSearch(files, state).run(), key=lambda found: (found.path, found.node.lineno)
-    )
+    effects = _EffectSearch(files, state).run()
+    return sorted(effects, key=lambda effect: (effect.path, effect.node.lineno))
 
 
 class _EffectSearch:

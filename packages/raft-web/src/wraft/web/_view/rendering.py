@@ -279,9 +279,8 @@ def _hint(function: object, name: str) -> Any:
     # One at a time: the type of another parameter may be imported only for type checkers.
     with suppress(AttributeError, KeyError, NameError):
         holder = SimpleNamespace(__annotations__={name: function.__annotations__[name]})
-        return get_type_hints(holder, getattr(function, "__globals__", {}), include_extras=True)[
-            name
-        ]
+        namespace = getattr(function, "__globals__", {})
+        return get_type_hints(holder, namespace, include_extras=True)[name]
     return Any
 
 

@@ -467,9 +467,8 @@ class KeeperConnection:
             if result is RoundResult.DEAD:
                 return
             may_have_grown = self._heartbeat is None or self._heartbeat is not heartbeat_at_ping
-            if result is RoundResult.PING or (
-                may_have_grown and rounds % _ROUNDS_BETWEEN_PINGS == 0
-            ):
+            is_ping_due = may_have_grown and rounds % _ROUNDS_BETWEEN_PINGS == 0
+            if result is RoundResult.PING or is_ping_due:
                 heartbeat_at_ping = self._heartbeat
                 self.send(frames.Ping())
             if self.info.error and now - self._reported_at > _ERROR_LIFETIME:
