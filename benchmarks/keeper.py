@@ -37,7 +37,7 @@ from wraft.keeper._stored_copy import Transaction
 from wraft.transport.common import Kind, new_key
 from wraft.transport.keeper._connection import KeeperConnection, KeeperInfo, Owner
 from wraft.transport.keeper._quiet import QUIET_SECONDS
-from wraft.transport.keeper._transport import _SETTINGS
+from wraft.transport.keeper._transport import DEFAULT_SETTINGS
 from wraft.transport.keeper.native import NativePlatform
 
 ENTRY_BYTES: Final = 150
@@ -186,7 +186,7 @@ class OpenLists(Owner):
             platform=NativePlatform(),
             cluster_key=new_key(kind=Kind.KEPT),
             token="",
-            settings=_SETTINGS,
+            settings=DEFAULT_SETTINGS,
         )
         connection.start("ann")
         try:

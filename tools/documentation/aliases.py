@@ -20,7 +20,11 @@ _ALIASES: Final = {
     r"[~\w.]*ApplyState\[[^]]*\] \| [~\w.]*Struct \| [~\w.]*_Dataclass \| [~\w.]*SnapshotState": (
         "~wraft.core.State"
     ),
+    r"~?[\w.]*Element \| str \| int \| float \| .*Iterable\[Child\] \| None\] \| None": (
+        "~wraft.web.html.Child"
+    ),
     r"<factory>": "...",
+    r"\b_context\b": "context",  # a command that does not use it
     r"~typing\.~": "",
 }
 

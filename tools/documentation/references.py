@@ -7,7 +7,7 @@ import re
 from importlib.util import find_spec
 from pkgutil import resolve_name
 from types import UnionType
-from typing import Any, Final, get_args
+from typing import Any, Final, get_args, get_type_hints
 
 from docutils import nodes  # type: ignore[import-untyped]
 from sphinx import addnodes
@@ -51,6 +51,14 @@ def _exists(name: str) -> bool:
     return True
 
 
+def _has_member(target: str, member: str) -> bool:
+    """Whether the object has this member. A field has those of its type."""
+    if _exists(f"{target}.{member}"):
+        return True
+    owner, _, field = target.rpartition(".")
+    return hasattr(get_type_hints(resolve_name(owner)).get(field), member)
+
+
 def _scope_of(node: nodes.Element) -> str:
     while node.parent is not None and not isinstance(node, addnodes.desc):
         node = node.parent
@@ -75,7 +83,7 @@ def link_names(app: Sphinx, tree: nodes.document, page: str) -> None:
             if target := _find(".".join(parts[:length]), scope, documented):
                 break
         rest = parts[length : length + 1] if target else []
-        if target and (not rest or _exists(f"{target}.{rest[0]}")):
+        if target and (not rest or _has_member(target, rest[0])):
             entry, text = documented[target], literal.deepcopy()
             link = make_refnode(app.builder, page, entry.docname, entry.node_id, text, target)
             literal.replace_self(link)

@@ -59,6 +59,15 @@ def test_a_reader_finds_a_page_by_a_word(reader: Page, folder: Path) -> None:
 
 
 @pytest.mark.nightly
+@pytest.mark.parametrize("part", ["State", "Storage", "Transport"])
+def test_a_search_for_a_custom_plugin_finds_its_guide(
+    reader: Page, folder: Path, part: str
+) -> None:
+    reader.goto(f"{(folder / 'search.html').as_uri()}?q=custom+{part.lower()}+plugin")
+    expect(reader.locator("#search-results").get_by_text(f"Write a {part}")).to_be_visible()
+
+
+@pytest.mark.nightly
 @pytest.mark.parametrize("name", ["index", "tutorials/pytest", "reference/api/core"])
 def test_a_page_fits_a_phone(reader: Page, folder: Path, name: str) -> None:
     reader.set_viewport_size({"width": 360, "height": 700})

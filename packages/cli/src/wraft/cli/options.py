@@ -40,7 +40,7 @@ def hide_secrets(text: str) -> str:
 
 
 def option(usage: str, description: str, *names: str, **settings: Any) -> Decorator:
-    """Declare a click option from a usage like "--yes", "--out FILE" or "--hosts HOST ..."."""
+    """Declare a click option from a usage like `--yes`, `--out FILE` or `--hosts HOST ...`."""
     name, _, metavar = usage.partition(" ")
     settings.setdefault("multiple", usage.endswith(_SEVERAL))
     settings |= {"metavar": metavar} if metavar else {"is_flag": True}

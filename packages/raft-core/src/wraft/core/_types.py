@@ -86,10 +86,15 @@ class Role(StrEnum):
     """
 
     FOLLOWER = "follower"
+    """Stores the leader's entries, and votes."""
     PRE_CANDIDATE = "pre_candidate"
+    """Asks whether it could win an election, without starting a term."""
     CANDIDATE = "candidate"
+    """Asks for votes in a new term."""
     LEADER = "leader"
+    """Appends entries and replicates them."""
     LEARNER = "learner"
+    """Stores the leader's entries, but does not vote."""
 
 
 LEADER: Final = Role.LEADER

@@ -59,7 +59,10 @@ class MessagesDropped(Struct, frozen=True):
 
 
 class PeerIncompatible(Struct, frozen=True):
-    """`peer` runs an incompatible version. `message` says which member to update."""
+    """`peer` has an incompatible version or app, or is a keeper that was rolled back.
+
+    `message` gives the reason, such as which member to update.
+    """
 
     peer: NodeId
     message: str

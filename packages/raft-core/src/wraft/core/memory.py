@@ -44,10 +44,10 @@ class MemoryNetwork:
     def disconnect(self, first: NodeId, second: NodeId) -> None:
         """Disconnect two members. Messages in flight between them are lost.
 
-        :raises InvalidConfig: `one` or `other` is not an id, but for example a `Node`
+        :raises InvalidConfig: `first` or `second` is not an id, but for example a `Node`
         """
-        check_node_id(first, "one")
-        check_node_id(second, "other")
+        check_node_id(first, "first")
+        check_node_id(second, "second")
         self._disconnected.add(frozenset((first, second)))
         self._notify((first, second))
 

@@ -110,8 +110,8 @@ class PeersStatus(Struct, frozen=True, kw_only=True):
     """The `Config.voter_priority` of this member and of each peer that has reported one, or
     0 for a volatile member (`Config.is_volatile`)."""
     incompatible: dict[NodeId, str] = {}
-    """Connected peers with an incompatible version, and keepers that were rolled back, each with a
-    message that says what to do."""
+    """Connected peers with an incompatible version or app, and keepers that were rolled back, each
+    with the reason."""
     in_cluster: tuple[NodeId, ...] = ()
     """While this member has no cluster: the connected peers that do, whose leader it waits for."""
     incomplete_keepers: tuple[NodeId, ...] = ()
@@ -174,15 +174,23 @@ class Status(Struct, frozen=True, kw_only=True):
     """One member's current view of the cluster. Other members may have newer information."""
 
     node_id: NodeId
+    """This member's id."""
     role: Role
+    """This member's role in the current term."""
     term: Term
+    """The latest term that this member has seen."""
     leader: NodeId | None
+    """The leader of that term, or None if this member knows of none."""
     voted_for: NodeId | None
+    """The member that got this member's vote in that term, or None."""
     commit_index: Index
+    """The latest entry that this member knows to be committed."""
     applied_index: Index
     """`Node.state` reflects all commands up to this index."""
     voters: tuple[NodeId, ...]
+    """The members that vote, in the latest configuration in this member's log."""
     learners: tuple[NodeId, ...]
+    """The members that receive the log, but do not vote."""
     connected: tuple[NodeId, ...]
     """The connected peers, excluding keepers that this cluster does not use."""
     fault_tolerance: int
@@ -206,10 +214,15 @@ class Status(Struct, frozen=True, kw_only=True):
     """Whether the `CLOSED` metadata is committed: the state is final, and commands wait
     forever."""
     log: LogStatus = LogStatus()
+    """The extent of this member's log."""
     configuration: ConfigurationStatus = ConfigurationStatus()
+    """The details of the membership."""
     peers: PeersStatus = PeersStatus()
+    """What this member knows about the others."""
     recovery: RecoveryStatus = RecoveryStatus()
+    """The progress of a recovery from an unclean shutdown or a lost majority."""
     state: StateStatus = StateStatus()
+    """The releases of the State, and whether the members can apply the log."""
 
     @property
     def keepers(self) -> tuple[NodeId, ...]:

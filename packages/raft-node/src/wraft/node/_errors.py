@@ -63,9 +63,11 @@ class ExitCode(IntEnum):
     """`wraft COMMAND --help` lists them. Scripts rely on the numbers: never change them."""
 
     DONE = 0
+    """The command succeeded."""
     FAILED = 1
     """Refused or failed. Nothing was changed, except by an `apply` that then raised an error."""
     USAGE = 2
+    """An argument or option is missing or invalid."""
     NOT_RUNNING = 3
     """No member is running in this data directory, or reachable at this address."""
     OUTCOME_UNKNOWN = 4
@@ -75,6 +77,7 @@ class ExitCode(IntEnum):
     REMOVED = 6
     """This member was removed from the cluster."""
     NO_SUCH_KEY = 7
+    """The key does not exist."""
     SUPERSEDED = 8
     """Another copy of the data directory has been used, so this member has stopped permanently."""
     LOCK_LOST = 9

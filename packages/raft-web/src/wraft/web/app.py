@@ -1,6 +1,6 @@
 """The interface between an app and the shell (the frame around it): `Page` and `Room`.
 
-An app is a wheel. Its `pyproject.toml` names a `wraft.web.App`, or a class that satisfies `Page`:
+An app is a wheel. Its `pyproject.toml` names a `wraft.web.App`, or a class that satisfies `Page`::
 
     [tool.wraft]
     entry = "todo.page:app"
@@ -335,7 +335,8 @@ class Page(Protocol):
     """A state to replicate, with code that updates the DOM. Most apps use `wraft.web.App`."""
 
     @property
-    def options(self) -> PageOptions: ...
+    def options(self) -> PageOptions:
+        """The optional features that this page has."""
 
     def make_state(self) -> Any:
         """Return a new, empty state (`wraft.core.State`), the same on every member."""

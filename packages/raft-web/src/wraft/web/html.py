@@ -60,10 +60,11 @@ from weakref import WeakValueDictionary
 
 import msgspec
 
-_P = ParamSpec("_P")
-_Text: TypeAlias = str | int | float | Decimal | datetime.date | datetime.time
+P = ParamSpec("P")
+Text: TypeAlias = str | int | float | Decimal | datetime.date | datetime.time
+"""A value that is shown as text."""
 
-Child: TypeAlias = "Element | _Text | Enum | bool | Iterable[Child] | None"
+Child: TypeAlias = "Element | Text | Enum | bool | Iterable[Child] | None"
 """What an element can contain, and what a view can return."""
 
 Node: TypeAlias = "Element | str | list[Node] | None"
@@ -175,7 +176,7 @@ def nodes(children: Iterable[Child]) -> list[Node]:
 def _node(child: Child) -> Node:
     if child is None or isinstance(child, bool):
         return None
-    if isinstance(child, (_Text, Enum)):
+    if isinstance(child, (Text, Enum)):
         return str(child.value if isinstance(child, Enum) else child)
     if isinstance(child, Iterable) and not isinstance(child, (bytes, Mapping)):
         return nodes(child)
@@ -210,7 +211,7 @@ class with_event(NamedTuple):  # noqa: N801  (used like a function, as `functool
     handler: Callable[[Any], object]
 
 
-def memo(render: Callable[_P, Element]) -> Callable[_P, Element]:
+def memo(render: Callable[P, Element]) -> Callable[P, Element]:
     """Decorate a function so that equal arguments reuse its element while that is on the page.
 
     A reused element with a `key` is not redrawn. The arguments must be hashable, and must include
@@ -219,7 +220,7 @@ def memo(render: Callable[_P, Element]) -> Callable[_P, Element]:
     elements: WeakValueDictionary[object, Element] = WeakValueDictionary()
 
     @wraps(render)
-    def reuse(*arguments: _P.args, **keywords: _P.kwargs) -> Element:
+    def reuse(*arguments: P.args, **keywords: P.kwargs) -> Element:
         key = (*arguments, _KEYWORDS, *keywords.items()) if keywords else arguments
         if (element := elements.get(key)) is None:
             element = elements[key] = render(*arguments, **keywords)

@@ -91,7 +91,7 @@ class Keepers(Struct):
     """Set while this member is polling the keepers because it has no leader."""
     downloads: dict[NodeId, Download] = {}
     exhausted: set[NodeId] = set()
-    """The unnamed keepers whose latest reply left nothing to download. Only the status reads it."""
+    """The untrusted keepers whose latest reply left nothing to download. Only for the status."""
     rejected_at: tuple[Term, Index] = (0, 0)
     """The term and the commit index when a keeper last rejected this leader's entries."""
     random_part: int | None = None

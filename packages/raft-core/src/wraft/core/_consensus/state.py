@@ -61,6 +61,9 @@ from wraft.core._wire.messages import (
 )
 from wraft.core.errors import InvariantBroken
 
+IDLE_EXTRA_TIMEOUTS: Final = 2
+"""How many more election timeouts an idle leader and its followers wait for each other."""
+
 
 class RaftState:
     """The state of one member. Outside of `_consensus` its attributes are read-only.
@@ -595,7 +598,7 @@ class Leadership(Struct, kw_only=True):
     reconsider: bool = True
     """Whether to check in this step if the membership must change."""
     pending_change: "PendingChange | None" = None
-    rounds: "dict[NodeId, CatchUpRound]" = {}
+    catch_up_rounds: "dict[NodeId, CatchUpRound]" = {}
     transfer: "LeadershipTransfer | None" = None
 
 
@@ -638,9 +641,6 @@ class LeadershipTransfer(Struct):
 
 # --- what is not durable yet ----------------------------------------------------------------------
 
-
-IDLE_EXTRA_TIMEOUTS: Final = 2
-"""How many more election timeouts an idle leader and its followers wait for each other."""
 
 CHECKPOINT_FACTOR: Final = 3
 """A storage may take this many times longer for a checkpoint than for another write."""

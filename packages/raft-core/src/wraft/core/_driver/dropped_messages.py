@@ -19,7 +19,7 @@ class DroppedMessages:
         self._node_id = node_id
         self.count = 0
         self.incompatible: dict[NodeId, str] = {}
-        """Connected peers whose messages this version does not understand, each with the reason."""
+        """See `PeersStatus.incompatible`."""
         self._unreadable: set[NodeId] = set()
         self._failed_sends: set[NodeId] = set()
         self._connected: AbstractSet[NodeId] = frozenset()
@@ -48,7 +48,7 @@ class DroppedMessages:
             )
 
     def add_incompatible(self, peer: NodeId, reason: str) -> bool:
-        """Record that `peer` runs an incompatible version. Return whether that is new."""
+        """Record that `peer` is incompatible. Return whether that is new."""
         if self.incompatible.get(peer) == reason:
             return False
         self.incompatible[peer] = reason

@@ -13,7 +13,7 @@ from msgspec import Struct
 
 from wraft.core._consensus.effects import OperationRequested
 from wraft.core._driver.timer_queue import Timed
-from wraft.core._types import ANY_INDEX, Index, NodeId
+from wraft.core._types import ANY_INDEX, NO_CHANGE, Index, NodeId
 from wraft.core._wire.messages import (
     DONE,
     NO_LEADER,
@@ -40,7 +40,7 @@ class _Pending(Struct):
     expires: float
     done: OperationDone
     change: MembersChange | None = None
-    expected_change: str = ""
+    expected_change: str = NO_CHANGE
     expected_index: Index = ANY_INDEX
     to: NodeId | None = None
     leader_before: NodeId | None = None
@@ -83,7 +83,10 @@ class Operations(Timed):
         :param known: the latest change that this member knows
         :param expected_index: the index of the configuration to change, or `ANY_INDEX`
         """
-        return self._add(_Pending(now + timeout, done, change, known, expected_index), now)
+        pending = _Pending(
+            now + timeout, done, change=change, expected_change=known, expected_index=expected_index
+        )
+        return self._add(pending, now)
 
     def transfer(
         self,

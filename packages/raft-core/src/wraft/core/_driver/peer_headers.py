@@ -16,7 +16,7 @@ from wraft.core._consensus.membership.other_clusters import (
 )
 from wraft.core._consensus.state import RaftState
 from wraft.core._driver.dropped_messages import DroppedMessages
-from wraft.core._types import Index, NodeId, Term, generation_of, is_keeper
+from wraft.core._types import NO_CLUSTER, Index, NodeId, Term, generation_of, is_keeper
 from wraft.core._wire.codec import decode_any_message, decode_header, encode_header, header_size
 from wraft.core._wire.messages import NO_HEADER, AnyMessage, FetchReply, Greeting, Header
 from wraft.core.errors import MalformedMessage
@@ -107,9 +107,9 @@ class PeerHeaders:
         if header != known:
             self._put(HeaderReceived(peer, header))
         if why_incompatible(own, header):
-            if header.cluster and not own.cluster:
+            if own.cluster == NO_CLUSTER and header.cluster != NO_CLUSTER:
                 check_app(_CLUSTER, header, own)
-            if own.cluster and not header.cluster:
+            if own.cluster != NO_CLUSTER and header.cluster == NO_CLUSTER:
                 self._dropped.count += 1
                 return None  # The peer stops, and says why.
         elif are_separate(own, header):

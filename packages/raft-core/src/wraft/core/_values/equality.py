@@ -289,7 +289,7 @@ def _compare_attributes(column: _Column, names: tuple[str, ...]) -> Iterator[_Co
     if not hasattr(column.lefts[0], "__dict__"):
         return
     for name in sorted(set(chain.from_iterable(map(vars, column.lefts))).difference(names)):
-        having = column.select([n for n, own in enumerate(column.lefts) if name in vars(own)])
+        having = column.select([n for n, left in enumerate(column.lefts) if name in vars(left)])
         for place, other in enumerate(having.rights):
             if getattr(other, name, _MISSING) is _MISSING:
                 text = f"{having.name(place)}.{name} is not a field, so it is missing"
@@ -303,7 +303,7 @@ def _compare_items(
     lefts, rights = column.lefts, column.rights
     if list(map(len, lefts)) != list(map(len, rights)):
         yield column.differs_at(
-            next(n for n, own in enumerate(lefts) if len(own) != len(rights[n]))
+            next(n for n, left in enumerate(lefts) if len(left) != len(rights[n]))
         )
     elif issubclass(kind, dict):
         keys, values = columns_of(kind, lefts)

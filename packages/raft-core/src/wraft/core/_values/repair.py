@@ -195,8 +195,8 @@ class _Repair:
             columns_of(kind, sources, names=names),
         )
         try:
-            for own, source in zip(ours, theirs, strict=True):
-                if not self._can_keep_columns(own, source, encode_alike=encode_alike):
+            for target, source in zip(ours, theirs, strict=True):
+                if not self._can_keep_columns(target, source, encode_alike=encode_alike):
                     return False
         except AttributeError:  # A field was deleted.
             return False

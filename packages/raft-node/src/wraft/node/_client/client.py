@@ -103,6 +103,8 @@ class _OfApplyState(Protocol[Command_contra, Result_co]):
 class Client(Generic[S_co]):
     """Connects a program that is not a member to a cluster.
 
+    For example::
+
         async with Client(Tickets, "db1.example:7400", token) as client:
             await client.propose(Tickets.buy(2))
             print(await client.read(Tickets.remaining))

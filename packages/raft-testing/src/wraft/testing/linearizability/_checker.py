@@ -43,7 +43,9 @@ class Result(StrEnum):
     """The result of a search."""
 
     LINEARIZABLE = "linearizable"
+    """Some order of the operations explains every output."""
     NOT_LINEARIZABLE = "not linearizable"
+    """No order does."""
     GAVE_UP = "gave up"
     """The search reached its limit without a result."""
 

@@ -40,7 +40,7 @@ def inode(path: str) -> tuple[int, int]:
 
 # --- checking the write-ahead log of a killed member ---------------------------------------------
 
-_LOG_HEADER = Struct(">8I")
+_WAL_HEADER = Struct(">8I")
 _FRAME_HEADER = Struct(">6I")
 _BIG_ENDIAN = 0x377F0683
 _LITTLE_ENDIAN = 0x377F0682
@@ -65,16 +65,15 @@ def check_wal(path: Path) -> int:
     :raises OSError: the file cannot be read
     """
     with suppress(FileNotFoundError), path.open("rb") as file:
-        head = file.read(_LOG_HEADER.size)
-        if len(head) == _LOG_HEADER.size and file.peek(1):
+        head = file.read(_WAL_HEADER.size)
+        if len(head) == _WAL_HEADER.size and file.peek(1):
             return _check_frames(file, head)
     return 0
 
 
 def _check_frames(file: BinaryIO, head: bytes) -> int:
-    magic, _, page_size, _, *rest = _LOG_HEADER.unpack(head)
-    salts = tuple(rest[:2])
-    sums = (rest[2], rest[3])
+    magic, _, page_size, _, *salts, sum1, sum2 = _WAL_HEADER.unpack(head)
+    sums = sum1, sum2
     swap = (magic == _BIG_ENDIAN) != (sys.byteorder == "big")
     # SQLite fsyncs the header before it writes the first frame.
     if magic not in {_BIG_ENDIAN, _LITTLE_ENDIAN} or _add((0, 0), head[:24], swap=swap) != sums:
@@ -88,11 +87,11 @@ def _check_frames(file: BinaryIO, head: bytes) -> int:
         if len(page) < page_size:
             return wrong - 1 if wrong else number
         number += 1
-        frame = _FRAME_HEADER.unpack(frame_head)
+        _, commit_mark, *frame_salts, sum1, sum2 = _FRAME_HEADER.unpack(frame_head)
         # Frames with other salts are left over from an earlier use of the log.
-        is_current = frame[2:4] == salts
-        is_valid = is_current and _add(sums, frame_head[:8] + page, swap=swap) == frame[4:]
-        sums = frame[4], frame[5]
+        is_current = frame_salts == salts
+        is_valid = is_current and _add(sums, frame_head[:8] + page, swap=swap) == (sum1, sum2)
+        sums = sum1, sum2
         if not wrong and not is_valid:
             wrong = number
         elif commit and is_current:
@@ -102,7 +101,7 @@ def _check_frames(file: BinaryIO, head: bytes) -> int:
         # If a sector ends between the commit mark and the salts, a power failure can leave the
         # mark of an earlier use of the log next to the current salts.
         may_be_stale = not is_valid and (file.tell() - page_size - 16) % _SECTOR == 0
-        if wrong and not commit and is_current and frame[1] and not may_be_stale:
+        if wrong and not commit and is_current and commit_mark and not may_be_stale:
             commit = number
 
 

@@ -13,7 +13,7 @@ from typing import Any, Protocol
 from wraft.transport.common.events import PeerState, PeerStats
 
 
-class _Transport(Protocol):
+class Transport(Protocol):
     """wraft.core's `Transport`, repeated so that the introducer does not depend on the core."""
 
     max_payload: int
@@ -40,8 +40,8 @@ class CombinedTransport:
     :param parts: any number of transports that have not been started, in order of preference
     """
 
-    def __init__(self, *parts: _Transport) -> None:
-        self.parts: Sequence[_Transport] = parts
+    def __init__(self, *parts: Transport) -> None:
+        self.parts: Sequence[Transport] = parts
         """The transports, in order of preference."""
         self.max_payload = min((part.max_payload for part in parts), default=sys.maxsize)
         """The size in bytes of the largest message that `send` accepts."""

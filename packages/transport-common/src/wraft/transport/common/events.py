@@ -40,7 +40,9 @@ class PeerState(enum.StrEnum):
     WAITING = "waiting"
     """Waiting for the next attempt, or for the peer to start one."""
     CONNECTING = "connecting"
+    """An attempt is in progress."""
     CONNECTED = "connected"
+    """Messages can be sent."""
 
 
 class PeerConnected(msgspec.Struct, frozen=True, tag=True):

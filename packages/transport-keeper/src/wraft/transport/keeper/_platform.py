@@ -35,7 +35,10 @@ class Socket(Protocol):
 
 
 class Platform(Protocol):
-    """Each key is 32 bytes of HKDF-SHA256 over `secret` and `info`, without a salt."""
+    """The cryptography and WebSockets of a platform: a `NativePlatform` or a `BrowserPlatform`.
+
+    Each key is 32 bytes of HKDF-SHA256 over `secret` and `info`, without a salt.
+    """
 
     async def derive(self, secret: bytes, info: bytes) -> bytes:
         """Derive a secret."""

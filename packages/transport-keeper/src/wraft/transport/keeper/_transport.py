@@ -50,7 +50,9 @@ from wraft.transport.keeper.frames import MAX_FRAME_BYTES, Raft
 _MAX_PAYLOAD: Final = MAX_FRAME_BYTES * 3 // 4
 """Leaves room for encryption, which adds to each entry."""
 
-_SETTINGS: Final = ConnectionSettings(max_payload=_MAX_PAYLOAD, ping_interval=2.0, dead_after=8.0)
+DEFAULT_SETTINGS: Final = ConnectionSettings(
+    max_payload=_MAX_PAYLOAD, ping_interval=2.0, dead_after=8.0
+)
 
 
 class OtherCopy(OperationRefused):
@@ -93,7 +95,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         *,
         on_event: Callable[[KeeperEvent], None] | None = None,
         token: Token | None = None,
-        settings: ConnectionSettings = _SETTINGS,
+        settings: ConnectionSettings = DEFAULT_SETTINGS,
     ) -> None:
         super().__init__(cluster_key, on_event, min(settings.max_payload, _MAX_PAYLOAD))
         urls = (urls,) if isinstance(urls, str) else tuple(urls)

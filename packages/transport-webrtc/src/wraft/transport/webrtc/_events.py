@@ -19,6 +19,7 @@ class IntroducerState(enum.StrEnum):
     CONNECTING = "connecting"
     """Connecting for the first time or after a disconnect. No attempt has failed yet."""
     JOINED = "joined"
+    """This member is in its cluster's room, where peers can find it."""
     LOST = "lost"
     """The introducer is unreachable. The transport retries automatically."""
     REFUSED = "refused"

@@ -278,7 +278,7 @@ def _learners(raft: RaftState) -> list[NodeId]:
 
 def _update_rounds(raft: RaftState, leadership: Leadership) -> None:
     limit = raft.config.election_timeout
-    rounds = leadership.rounds
+    rounds = leadership.catch_up_rounds
     for learner in _learners(raft):
         current = rounds.get(learner)
         if current is None:
@@ -299,6 +299,7 @@ def caught_up(raft: RaftState, leadership: Leadership) -> list[NodeId]:
 
     They replied recently, are not recovering, and either have all committed entries or keep up.
     """
+    rounds = leadership.catch_up_rounds
     return [
         learner
         for learner in _learners(raft)
@@ -306,7 +307,7 @@ def caught_up(raft: RaftState, leadership: Leadership) -> list[NodeId]:
         and raft.now - leadership.progress[learner].last_heard < reply_timeout(raft)
         and (
             leadership.progress[learner].match_index >= raft.commit_index
-            or (learner in leadership.rounds and leadership.rounds[learner].keeps_up)
+            or (learner in rounds and rounds[learner].keeps_up)
         )
     ]
 

@@ -41,7 +41,8 @@ def own_header(raft: RaftState) -> Header:
     if not configuration.voters:
         leader = NO_HEADER if raft.leader is None else raft.headers.get(raft.leader, NO_HEADER)
         known = leader.generation == generation
-        cluster = cluster or leader.cluster
+        if cluster == NO_CLUSTER:
+            cluster = leader.cluster
         survivor = leader.survivor if known else NO_SURVIVOR
     elif configuration.generation != generation:
         survivor = raft.survivor
