@@ -97,6 +97,13 @@ def test_in_mode_browser_a_killed_member_catches_up_with_the_others(
 ) -> None:
     cluster = Cluster(windows, introducer)
     cluster.form("browser")
+    # Closing the browser writes local storage to disk. Otherwise an early kill can lose the whole
+    # journal, and the page would have no status bar.
+    windows[0].close()
+    browser.close()
+    windows[0].reopen(browser.launch(), cluster.fragment)
+    windows[0].wait_for("running")
+    windows[0].expect_fault_tolerance()
     acknowledged = write_and_kill(cluster, browser)
     window = reopen_alone(cluster, browser)
     expect(window.by_id("fault-tolerance")).to_contain_text("may have lost its latest data")
