@@ -420,7 +420,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "pending changes stay at the old link",
         "test_only_the_founder_gets_the_new_link_and_the_others_read_why",
         "web/_shell/model/link_rotation.py",
-        "        await self._move_changes(self._store, new, locked=new)\n",
+        "        await self._move_changes(self._store, new, new.lock())\n",
         "",
     ),
     Mutant(

@@ -133,14 +133,22 @@ class Tabs:
         self.settings = Settings("counter", f"{__name__}:next_app", "counter", target_size=1)
         self.area, self.databases, self.network = FakeArea(), FakeIndexedDb(), MemoryNetwork()
         self.all: list[Tab] = []
+        self.releases_late = False
+        """Whether a released lock stays taken until the next request for it has been refused."""
         self._locks: dict[tuple[str, ...], MemberLock] = {}
+        self._releasing: set[tuple[str, ...]] = set()
 
     async def lock(self, *names: str, steal: bool = False) -> MemberLock:
         def release() -> None:
             if self._locks.get(names) is lock:
                 del self._locks[names]
+                if self.releases_late:
+                    self._releasing.add(names)
 
         await asyncio.sleep(0)
+        if names in self._releasing:
+            self._releasing.remove(names)
+            raise StorageInUse("the browser has not freed the lock yet")
         if names in self._locks:
             if not steal:
                 raise StorageInUse("another tab has the lock")

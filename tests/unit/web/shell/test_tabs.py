@@ -116,7 +116,12 @@ async def test_the_address_has_the_new_link_before_the_page_reloads(tabs: Tabs) 
     await room.close()
 
 
-async def test_changes_are_taken_from_the_old_link_after_its_tab_has_stopped(tabs: Tabs) -> None:
+@pytest.mark.parametrize("releases_late", [False, True])
+async def test_changes_are_taken_from_the_old_link_after_its_tab_has_stopped(
+    tabs: Tabs, releases_late: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    tabs.releases_late = releases_late
+    monkeypatch.setattr("wraft.storage.localstorage.lock_member", tabs.lock)
     first = await with_data(tabs)
     old_link = first.location.hash
     first.page.click("invite", "new-link", "make-link")

@@ -24,8 +24,8 @@ import asyncio
 import hmac
 import re
 import time
-from collections.abc import Awaitable, Callable, Coroutine, Mapping
-from contextlib import suppress
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Mapping
+from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from itertools import filterfalse
 from typing import TYPE_CHECKING, Any, Final, Literal
 
@@ -65,6 +65,14 @@ _SETTLE_DELAY: Final = 0.3
 """Seconds. Long enough for a member to persist its commit index, and for a leader to send it."""
 _RETRY_INTERVAL: Final = 20.0
 """Seconds between two attempts at step 4."""
+
+
+@asynccontextmanager
+async def _lock_again(store: ClusterStore, evict: Evict) -> AsyncIterator[None]:
+    """Like `store.lock`, but wait for a lock that was just released, which browsers free later."""
+    async with evict(store):
+        await store.recover()
+        yield
 
 
 def _secret_of(key: str) -> str:
@@ -406,7 +414,7 @@ class LinkRotation:
         await new.flush()
 
     async def _hand_over(self, new: ClusterStore) -> None:
-        await self._move_changes(self._store, new, locked=new)
+        await self._move_changes(self._store, new, new.lock())
         self._store.move_to(new, hide=self.is_private_change(new.kind))
         if self._keepers is not None and (self._store.kind, new.kind) == (Kind.KEPT, Kind.DEVICES):
             with suppress(RaftError):  # Try step 4 before the page says "Only on our devices".
@@ -421,13 +429,13 @@ class LinkRotation:
                     if not self._has_adopted(old):
                         await self._adopt(old)
 
-    def add_left_behind(self) -> None:
+    def add_left_behind(self, evict: Evict) -> None:
         """Take over the pending changes of `left_behind`. Call `adopt_left_behind` first."""
-        self._restart(self._take_left_behind)
+        self._restart(lambda: self._take_left_behind(evict))
 
-    async def _take_left_behind(self) -> None:
+    async def _take_left_behind(self, evict: Evict) -> None:
         for old in self.left_behind:
-            await self._move_changes(old, self._store, locked=old)
+            await self._move_changes(old, self._store, _lock_again(old, evict))
             if _secret_of(old.key) in self.notes.earlier:  # The group may yet choose a fork.
                 old.move_to(self._store)
 
@@ -439,11 +447,15 @@ class LinkRotation:
                     old.move_to(self._store)
 
     async def _move_changes(
-        self, old: ClusterStore, new: ClusterStore, *, locked: ClusterStore
+        self, old: ClusterStore, new: ClusterStore, lock: AbstractAsyncContextManager[None]
     ) -> None:
-        """If another tab holds either cluster, the changes stay, and are offered later."""
+        """If another tab holds either cluster, the changes stay, and are offered later.
+
+        :param lock: locks the cluster that is not running, and recovers it, because a later
+            recovery would undo the move
+        """
         with suppress(StorageInUse):
-            async with locked.lock():  # A later recovery would undo the move.
+            async with lock:
                 self._queue_of(old).move_to(self._queue_of(new))
                 old.move_submitted(new)
 
