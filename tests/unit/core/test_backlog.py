@@ -142,6 +142,8 @@ def test_a_slow_command_among_fast_ones_delays_a_heartbeat_by_only_one_of_its_ru
 
 
 class SlowToSave(Struct):
+    """Its test replaces `time.sleep`, so that these calls only advance the rig's clock."""
+
     @command
     def work(self, seconds: float, padding: bytes) -> None:
         time.sleep(seconds)

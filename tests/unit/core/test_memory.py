@@ -159,7 +159,7 @@ async def test_a_storage_that_is_not_open_refuses_writes() -> None:
         (lambda: MemoryStorage(quota="10"), "quota is '10', but must be a whole number"),  # type: ignore[arg-type]
         (lambda: MemoryStorage(may_tear=1), "may_tear is 1, but must be True or False"),  # type: ignore[arg-type]
         (lambda: MemoryNetwork().transport(max_payload=0), "max_payload is 0, but must be"),
-        (lambda: MemoryNetwork().disconnect("a", None), "second is None, but must be a non-empty"),  # type: ignore[arg-type]
+        (lambda: MemoryNetwork().disconnect("a", None), "second is None, but must be a non-empty"),  # type: ignore[arg-type] # wrong on purpose
     ],
 )
 def test_wrong_arguments_are_refused(make: Callable[[], Any], error: str) -> None:
