@@ -42,14 +42,8 @@ from wraft.web._shell.page.settings import Settings
 from wraft.web._shell.session.room import MemberRoom
 from wraft.web._shell.session.runner import MemberRunner
 from wraft.web._shell.storage import cluster_store
-from wraft.web._shell.storage.cluster_store import (
-    Bookmark,
-    ClusterStore,
-    MemberNames,
-    StoredCluster,
-    ViewLink,
-    stored_clusters,
-)
+from wraft.web._shell.storage.catalogue import StoredCluster, stored_clusters
+from wraft.web._shell.storage.cluster_store import Bookmark, ClusterStore, MemberNames, ViewLink
 from wraft.web._shell.storage.data_file import decode_file, kind_of_file
 from wraft.web._shell.storage.people import Listing, people_in
 from wraft.web._shell.ui import document

@@ -20,7 +20,8 @@ from wraft.core.memory import MemoryNetwork
 from wraft.node import Member
 from wraft.storage.sqlite import SqliteStorage
 from wraft.testing.conformance._waiting import until
-from wraft.web._shell.storage.cluster_store import ClusterStore, stored_clusters
+from wraft.web._shell.storage.catalogue import stored_clusters
+from wraft.web._shell.storage.cluster_store import ClusterStore
 
 KEY = "0123456789abcdef" * 2
 MEMBER = "a2508bf7e9b423df"

@@ -281,17 +281,17 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a change that moves to local storage also stays in the tab",
         "test_changes_that_do_not_fit_outlive_a_reload_and_move_when_there_is_space",
-        "web/_shell/storage/cluster_store.py",
+        "web/_shell/storage/pending_changes.py",
         '            self._tab_area.removeItem(f"{self._prefix}{number}")\n            self[number',
         "            self[number",
     ),
     Mutant(
         "a reload with a full storage drops the changes of the tab",
         "test_changes_that_do_not_fit_outlive_a_reload_and_move_when_there_is_space",
-        "web/_shell/storage/cluster_store.py",
+        "web/_shell/storage/pending_changes.py",
         "            self[number + shift] = found[number + shift] = record",
         "            found[number + shift] = record\n"
-        '            _put(self._area, f"{self._prefix}{number + shift}", record.decode("latin-1"))',
+        '            put_item(self._area, f"{self._prefix}{number + shift}", record.decode("latin-1"))',
     ),
     Mutant(
         "a copy loses its timers",

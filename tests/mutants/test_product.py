@@ -9,7 +9,7 @@ from tests.mutants.planting import Checkout, Mutant
 BUGS = {
     "nothing saved is lost": ("web/_shell/ui/menu.py", "if self._keep_copy() and", "if"),
     "nothing typed vanishes": (
-        "web/_shell/storage/cluster_store.py",
+        "web/_shell/storage/pending_changes.py",
         "return found.items()",
         "return ()",
     ),

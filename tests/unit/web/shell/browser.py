@@ -23,7 +23,8 @@ from wraft.web._shell.model.ownership import Ownership
 from wraft.web._shell.page.settings import Settings
 from wraft.web._shell.session.presenter import Presenter
 from wraft.web._shell.session.runner import MemberRunner
-from wraft.web._shell.storage.cluster_store import ClusterStore, stored_clusters
+from wraft.web._shell.storage.catalogue import stored_clusters
+from wraft.web._shell.storage.cluster_store import ClusterStore
 from wraft.web._shell.ui.overview import Overview
 from wraft.web.app import PageOptions
 

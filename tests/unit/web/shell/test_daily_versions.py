@@ -13,7 +13,8 @@ from wraft.storage.localstorage import QUOTA, keys_under, usage
 from wraft.transport.common import new_key
 from wraft.web._shell.model import daily_versions
 from wraft.web._shell.page.urls import parse_fragment
-from wraft.web._shell.storage.cluster_store import DAILY_VERSIONS, delete_cluster
+from wraft.web._shell.storage.catalogue import delete_cluster
+from wraft.web._shell.storage.cluster_store import DAILY_VERSIONS
 
 DAY = 24 * 3600
 Skip = Callable[[float], None]

@@ -28,7 +28,7 @@ from wraft.transport.common.cluster_key import kind_of, parse_invitation
 from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.web._shell.model import link_rotation, lost_majority
 from wraft.web._shell.model.link_rotation import choose_kind
-from wraft.web._shell.storage.cluster_store import delete_cluster
+from wraft.web._shell.storage.catalogue import delete_cluster
 
 pytestmark = pytest.mark.real_clock
 

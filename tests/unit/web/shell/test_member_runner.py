@@ -15,7 +15,7 @@ from wraft.core import Refused, name_of
 from wraft.storage.indexeddb import journal_name
 from wraft.transport.webrtc import IntroducerRejected, NotAuthenticated
 from wraft.web._shell.session.runner import identify_member, voter_priority
-from wraft.web._shell.storage.cluster_store import last_bookmark
+from wraft.web._shell.storage.catalogue import last_bookmark
 from wraft.web._shell.ui.messages import Message
 from wraft.web._tools.builder.pages import static_part
 

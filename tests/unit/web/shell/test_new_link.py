@@ -25,7 +25,7 @@ from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.web._shell.model import lost_majority
 from wraft.web._shell.model.link_rotation import EARLIER, LinkRotation, _mask, _secret_of
 from wraft.web._shell.storage import cluster_store
-from wraft.web._shell.storage.cluster_store import last_bookmark
+from wraft.web._shell.storage.catalogue import last_bookmark
 
 
 @pytest.mark.parametrize("durability", Durability)

@@ -18,7 +18,8 @@ from wraft.core._types import Release
 from wraft.core.errors import StorageFull
 from wraft.core.host import Timeline, Timer
 from wraft.web._shell.model import earlier_versions
-from wraft.web._shell.storage.cluster_store import has_data, last_bookmark
+from wraft.web._shell.storage.catalogue import last_bookmark
+from wraft.web._shell.storage.cluster_store import has_data
 from wraft.web._shell.storage.data_file import encode_file
 from wraft.web.app import PageOptions
 

@@ -10,7 +10,7 @@ from tests.unit.web.fake_page import FakePage
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from wraft.core import Admin
 from wraft.core.errors import MissingRelease, UnsupportedVersion
-from wraft.web._shell.storage.cluster_store import PendingChangeStore
+from wraft.web._shell.storage.pending_changes import PendingChangeStore
 from wraft.web._shell.ui.document import Document
 from wraft.web._shell.ui.errors import outdated_notice
 

@@ -8,13 +8,9 @@ from tests.fakes.indexeddb import FakeIndexedDb, fake_browser
 from tests.fakes.localstorage import FakeArea
 from wraft.core.errors import StorageFull
 from wraft.transport.common import new_key
-from wraft.web._shell.storage.cluster_store import (
-    OLD_VERSIONS,
-    ClusterStore,
-    PendingChangeStore,
-    delete_cluster,
-    stored_clusters,
-)
+from wraft.web._shell.storage.catalogue import delete_cluster, stored_clusters
+from wraft.web._shell.storage.cluster_store import OLD_VERSIONS, ClusterStore
+from wraft.web._shell.storage.pending_changes import PendingChangeStore
 
 
 @pytest.fixture

@@ -6,12 +6,8 @@ import pytest
 
 from tests.fakes.indexeddb import FakeIndexedDb, fake_browser
 from tests.fakes.localstorage import FakeArea
-from wraft.web._shell.storage.cluster_store import (
-    MAX_NAMES,
-    ClusterStore,
-    MemberNames,
-    delete_cluster,
-)
+from wraft.web._shell.storage.catalogue import delete_cluster
+from wraft.web._shell.storage.cluster_store import MAX_NAMES, ClusterStore, MemberNames
 
 
 @pytest.fixture

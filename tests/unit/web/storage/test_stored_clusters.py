@@ -8,13 +8,8 @@ from tests.fakes.indexeddb import FakeIndexedDb, FakePage
 from tests.fakes.localstorage import FakeArea
 from wraft.testing.conformance._waiting import turns
 from wraft.transport.common import Durability, cluster_name, new_key
-from wraft.web._shell.storage.cluster_store import (
-    Bookmark,
-    ClusterStore,
-    StoredCluster,
-    delete_cluster,
-    stored_clusters,
-)
+from wraft.web._shell.storage.catalogue import StoredCluster, delete_cluster, stored_clusters
+from wraft.web._shell.storage.cluster_store import Bookmark, ClusterStore
 
 KEY = new_key(Durability.BROWSER)
 OTHER = new_key(Durability.DISK)

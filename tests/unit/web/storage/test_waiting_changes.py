@@ -2,7 +2,9 @@
 
 from tests.fakes.indexeddb import FakeIndexedDb, fake_browser
 from tests.fakes.localstorage import FakeArea
-from wraft.web._shell.storage.cluster_store import ClusterStore, PendingChangeStore, delete_cluster
+from wraft.web._shell.storage.catalogue import delete_cluster
+from wraft.web._shell.storage.cluster_store import ClusterStore
+from wraft.web._shell.storage.pending_changes import PendingChangeStore
 
 KEY = "0123456789abcdef" * 2
 

@@ -32,7 +32,7 @@ from wraft.web._shell.page.urls import (
     repair_link,
 )
 from wraft.web._shell.runtime.pyodide_event_loop import install
-from wraft.web._shell.storage.cluster_store import delete_cluster, last_bookmark
+from wraft.web._shell.storage.catalogue import delete_cluster, last_bookmark
 from wraft.web._shell.ui.document import Document
 from wraft.web._shell.ui.errors import STOPPED, error_screen, moved_screen
 from wraft.web._shell.ui.overview import Overview

@@ -23,7 +23,7 @@ from wraft.transport.common.cluster_key import LINK_QUERY, parse_invitation
 from wraft.web._shell.hosts.tab import Ending, Tab, last_used
 from wraft.web._shell.page.urls import introducer_urls, own_link, parse_fragment, repair_link
 from wraft.web._shell.runtime.pyodide_event_loop import FastWebLoop, allow_late_timers, install
-from wraft.web._shell.storage.cluster_store import delete_cluster
+from wraft.web._shell.storage.catalogue import delete_cluster
 from wraft.web._shell.ui.document import Document, Region
 from wraft.web._shell.ui.errors import error_screen, moved_screen
 from wraft.web._shell.ui.saving import CONNECTING

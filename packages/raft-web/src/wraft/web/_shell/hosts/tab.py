@@ -25,7 +25,8 @@ from wraft.web._shell.page.urls import introducer_urls
 from wraft.web._shell.session.presenter import Presenter
 from wraft.web._shell.session.runner import MemberRunner
 from wraft.web._shell.session.viewer_session import ViewerSession
-from wraft.web._shell.storage.cluster_store import Bookmark, ClusterStore, last_bookmark
+from wraft.web._shell.storage.catalogue import last_bookmark
+from wraft.web._shell.storage.cluster_store import Bookmark, ClusterStore
 from wraft.web._shell.ui.document import Document
 from wraft.web.app import Page
 

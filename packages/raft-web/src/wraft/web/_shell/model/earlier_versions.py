@@ -27,10 +27,10 @@ from wraft.storage.localstorage import keys_under
 from wraft.transport.common import new_key, new_node_id
 from wraft.web._shell.model.daily_versions import DailyVersions, is_empty
 from wraft.web._shell.model.ownership import Ownership
+from wraft.web._shell.storage.catalogue import delete_cluster
 from wraft.web._shell.storage.cluster_store import (
     OLD_VERSIONS,
     ClusterStore,
-    delete_cluster,
     has_data,
     is_partly_unreadable,
 )

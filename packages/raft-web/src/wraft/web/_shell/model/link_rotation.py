@@ -38,7 +38,8 @@ from wraft.transport.common import Kind, new_key
 from wraft.transport.common.cluster_key import key_bytes, kind_of
 from wraft.web._shell.model.lost_majority import is_majority_lost, members_of, needs_new_cluster
 from wraft.web._shell.model.ownership import Ownership
-from wraft.web._shell.storage.cluster_store import LINK_NOTES, ClusterStore, PendingChangeStore
+from wraft.web._shell.storage.cluster_store import LINK_NOTES, ClusterStore
+from wraft.web._shell.storage.pending_changes import PendingChangeStore
 from wraft.web._shell.storage.people import people_in
 
 if TYPE_CHECKING:

@@ -20,7 +20,8 @@ from wraft.web._shell.model.identity import Identity
 from wraft.web._shell.session.network import Network
 from wraft.web._shell.session.presenter import Presenter
 from wraft.web._shell.session.room import MemberRoom
-from wraft.web._shell.storage.cluster_store import Evict, PendingChangeStore
+from wraft.web._shell.storage.cluster_store import Evict
+from wraft.web._shell.storage.pending_changes import PendingChangeStore
 from wraft.web._shell.ui.errors import NO_SPACE
 from wraft.web._shell.ui.version_dialogs import VersionDialogs
 from wraft.web.internals import Internals

@@ -15,11 +15,11 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import AsyncIterator, Callable, Iterable, Mapping
+from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager, suppress
 from functools import partial
 from hashlib import sha256
-from typing import Any, Final, NamedTuple, TypeAlias, TypeVar
+from typing import Any, Final, TypeAlias, TypeVar
 
 import msgspec
 from msgspec.structs import replace
@@ -48,10 +48,8 @@ _BOOKMARK: Final = "raft-web/{app}/{name}"
 """A `Bookmark` as JSON. `_static/last_view.js` finds it before Python runs."""
 _LAST_VIEW: Final = "raft-web/{app}/{name}/view"
 """What the app showed last. `_static/last_view.js` writes it."""
-_VIEW_LINK: Final = "raft-web-viewed/{app}/{name}"
+VIEW_LINK: Final = "raft-web-viewed/{app}/{name}"
 """A `ViewLink` as JSON."""
-_QUEUE: Final = "raft-web-queue/{app}/{name}/"
-"""Followed by a number: an item of the `PendingChangeStore`."""
 _NAMES: Final = "raft-web-names/{app}/{name}"
 """`MemberNames` as JSON."""
 IDENTITY: Final = "raft-web-person/{app}/{name}"
@@ -117,10 +115,12 @@ class ViewLink(msgspec.Struct, frozen=True):
 
     def save(self, area: Area, app: str) -> None:
         """List it in the overview, if the browser has space."""
-        _put(area, _VIEW_LINK.format(app=app, name=self.name), msgspec.json.encode(self).decode())
+        put_item(
+            area, VIEW_LINK.format(app=app, name=self.name), msgspec.json.encode(self).decode()
+        )
 
     def forget(self, area: Area, app: str) -> None:
-        area.removeItem(_VIEW_LINK.format(app=app, name=self.name))
+        area.removeItem(VIEW_LINK.format(app=app, name=self.name))
 
 
 class ClusterStore:
@@ -241,7 +241,7 @@ class ClusterStore:
 
     def save(self, item: str, value: object) -> bool:
         """Store an item as JSON; return False if the browser refuses."""
-        return _put(self.area, self.item_key(item), msgspec.json.encode(value).decode())
+        return put_item(self.area, self.item_key(item), msgspec.json.encode(value).decode())
 
     async def clear_member(self) -> None:
         """Remove the journal, votes and last view. Raises as `delete_cluster`."""
@@ -262,7 +262,7 @@ class ClusterStore:
         with suppress(StorageError):
             async with self._flushing, self._backup() as (backup, _):
                 now = max(time.time(), self.load(_FLUSHED, float) + 1)
-                keys = _keys_of(self.area, self.app, self.name)
+                keys = keys_of(self.area, self.app, self.name)
                 items = {key: self.area.getItem(key).encode(errors="surrogatepass") for key in keys}
                 if self.save(_FLUSHED, now):
                     backup.checkpoint(msgspec.json.encode((now, items)), lambda _: None)
@@ -283,9 +283,9 @@ class ClusterStore:
             flushed, raw = JsonDecoder(tuple[float, dict[str, bytes]]).decode(stored or "[0, {}]")
         if self.load(_FLUSHED, float) < flushed:
             items = {key: value.decode(errors="surrogatepass") for key, value in raw.items()}
-            for key in set(_keys_of(self.area, self.app, self.name)) - items.keys():
+            for key in set(keys_of(self.area, self.app, self.name)) - items.keys():
                 self.area.removeItem(key)
-            fits = all(_put(self.area, *item) for item in items.items())
+            fits = all(put_item(self.area, *item) for item in items.items())
             if not (fits and self.save(_FLUSHED, max(time.time(), flushed))):
                 raise StorageFull("this browser has no space to restore its data")
         elif time.time() > self.load(_FLUSHED, float) + _BACKUP_LIFETIME:
@@ -309,17 +309,19 @@ class ClusterStore:
     def others(self) -> list[ClusterStore]:
         """Return the other clusters that this browser has opened, or has typed something for."""
         keys = {bookmark.key for bookmark in bookmarks_of(self.area, self.app).values()}
-        keys.update(_submitted(self.area, self.app).values())
+        keys.update(submitted_forms(self.area, self.app).values())
         return [self.with_key(key) for key in sorted(keys - {self.key})]
 
     def submitted(self) -> list[str]:
         """Return the items with what the user has submitted while waiting for the data."""
-        return [item for item, key in _submitted(self.area, self.app).items() if key == self.key]
+        return [
+            item for item, key in submitted_forms(self.area, self.app).items() if key == self.key
+        ]
 
     def move_submitted(self, new: ClusterStore) -> None:
         """Leave those items to the app of another cluster, as far as they fit."""
         for item in self.submitted():
-            if _put(self.area, item.replace(self.key, new.key), self.area.getItem(item)):
+            if put_item(self.area, item.replace(self.key, new.key), self.area.getItem(item)):
                 self.area.removeItem(item)
 
     @property
@@ -361,76 +363,7 @@ Evict = Callable[[ClusterStore], AbstractAsyncContextManager[None]]
 """Stops a cluster's member in another tab and holds its lock, or raises `StorageInUse`."""
 
 
-class PendingChangeStore:
-    """The node's `QueueStorage`: pending changes, kept in local storage.
-
-    They belong to the cluster rather than the member. If the member is removed and the window
-    rejoins, the new member sends them.
-
-    If local storage is full, a new change goes into `tab_area`, which has its own quota and lasts
-    until the tab is closed. If that is full as well, the change is kept in memory.
-
-    :param tab_area: the tab's `sessionStorage`
-    :param on_fragile: called with whether any changes are missing from local storage
-    """
-
-    def __init__(
-        self, store: ClusterStore, tab_area: Area, on_fragile: Callable[[bool], None]
-    ) -> None:
-        self._area = store.area
-        self._tab_area = tab_area
-        self._prefix = store.item_key(_QUEUE)
-        self._on_fragile = on_fragile
-        self._fragile: set[int] = set()
-
-    def items(self) -> Iterable[tuple[int, bytes]]:
-        """Return all changes by number. Those of the tab move to local storage if they fit."""
-        found = self._read(self._area)
-        of_tab = self._read(self._tab_area)
-        # Another tab may have given their numbers to its own changes meanwhile.
-        shift = max(*found, *of_tab) + 1 if found.keys() & of_tab.keys() else 0
-        for number, record in of_tab.items():
-            self._tab_area.removeItem(f"{self._prefix}{number}")
-            self[number + shift] = found[number + shift] = record
-        return found.items()
-
-    def move_to(self, other: PendingChangeStore) -> None:
-        """Append all changes to those of another cluster, as far as they fit. Idempotent."""
-        known = dict(other.items())
-        for place, (number, record) in enumerate(sorted(self.items()), max(known, default=0) + 1):
-            key, text = f"{other._prefix}{place}", record.decode("latin-1")
-            if record not in known.values() and not _put(self._area, key, text):
-                return
-            del self[number]
-
-    def _read(self, area: Area) -> dict[int, bytes]:
-        found = {}
-        for key in keys_under(area, self._prefix):
-            with suppress(ValueError):  # A damaged change must not keep the page from opening.
-                found[int(key.removeprefix(self._prefix))] = area.getItem(key).encode("latin-1")
-        return found
-
-    def __setitem__(self, number: int, record: bytes) -> None:
-        key, text = f"{self._prefix}{number}", record.decode("latin-1")
-        if _put(self._area, key, text):
-            self._forget_fragile(number)
-        elif not self._area.getItem(key):  # JavaScript's null is not None
-            _put(self._tab_area, key, text)
-            self._fragile.add(number)
-            self._on_fragile(True)
-
-    def __delitem__(self, number: int) -> None:
-        self._area.removeItem(f"{self._prefix}{number}")
-        self._forget_fragile(number)
-
-    def _forget_fragile(self, number: int) -> None:
-        if number in self._fragile:
-            self._tab_area.removeItem(f"{self._prefix}{number}")
-            self._fragile.remove(number)
-            self._on_fragile(bool(self._fragile))
-
-
-def _put(area: Area, key: str, text: str) -> bool:
+def put_item(area: Area, key: str, text: str) -> bool:
     """Store an item; return False if the browser refuses."""
     try:
         area.setItem(key, text)
@@ -467,73 +400,14 @@ class MemberNames:
         return text
 
 
-# --- all clusters of an app -----------------------------------------------------------------------
-
-
-class StoredCluster(NamedTuple):
-    """A cluster of which this browser stores something."""
-
-    name: str
-    bookmark: Bookmark | None
-    view_link: ViewLink | None = None
-
-
-async def stored_clusters(area: Area, browser: Browser, app: str) -> list[StoredCluster]:
-    """Return all stored clusters of `app`, the last used one first.
-
-    :raises StorageError: the browser refuses to list its databases
-    """
-    bookmarks = bookmarks_of(area, app)
-    on_disk = await indexeddb.clusters(browser, app)
-    found = [
-        StoredCluster(name, bookmarks.get(name))
-        for name in {*localstorage.clusters(area, app), *on_disk, *bookmarks}
-        if not (name in bookmarks and bookmarks[name].is_hidden)
-    ]
-    for item in keys_under(area, _VIEW_LINK.format(app=app, name="")):
-        with suppress(msgspec.MsgspecError):
-            link = JsonDecoder(ViewLink).decode(area.getItem(item))
-            found.append(StoredCluster(link.name, None, link))
-    return sorted(
-        found,
-        key=lambda cluster: (-(cluster.bookmark.used if cluster.bookmark else 0), cluster.name),
-    )
-
-
-def last_bookmark(area: Area, app: str) -> Bookmark | None:
-    """Return the bookmark of the cluster that was used last, or None if there is no bookmark."""
-    return max(bookmarks_of(area, app).values(), key=lambda bookmark: bookmark.used, default=None)
-
-
-async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> None:
-    """Remove all that this browser stores about a cluster. If interrupted, call it again.
-
-    :raises StorageError: the browser refuses, or another tab uses the data
-    """
-    for earlier, bookmark in bookmarks_of(area, app).items():
-        if bookmark.is_hidden and cluster_name(bookmark.moved_to) == name:
-            await delete_cluster(area, browser, app, earlier)
-    localstorage.clear(area, app, name)  # first, because a journal does not start without its votes
-    await indexeddb.clear(browser, app, name)
-    submitted = [item for item, key in _submitted(area, app).items() if cluster_name(key) == name]
-    for item in *submitted, *_keys_of(area, app, name):
-        area.removeItem(item)
-
-
-def _submitted(area: Area, app: str) -> dict[str, str]:
+def submitted_forms(area: Area, app: str) -> dict[str, str]:
     """Return cluster keys by item. A cluster that is about to be created has no key."""
     items = keys_under(area, _SUBMITTED.format(app=app))
     return {item: key for item in items if (key := item.split("/")[2])}
 
 
-def _keys_of(area: Area, app: str, name: str) -> list[str]:
+def keys_of(area: Area, app: str, name: str) -> list[str]:
     return [key for key in keys_under(area, "raft") if key.split("/")[1:3] == [app, name]]
-
-
-def delete_pending_changes(area: Area, app: str, name: str) -> None:
-    """Remove the `PendingChangeStore` of a cluster from one of their two areas."""
-    for key in keys_under(area, _QUEUE.format(app=app, name=name)):
-        area.removeItem(key)
 
 
 def bookmarks_of(area: Area, app: str) -> dict[str, Bookmark]:

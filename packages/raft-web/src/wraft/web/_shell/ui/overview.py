@@ -17,14 +17,10 @@ from wraft.web._shell.model.earlier_versions import open_copy
 from wraft.web._shell.model.link_rotation import choose_kind, has_newer_link
 from wraft.web._shell.model.ownership import Ownership
 from wraft.web._shell.page.urls import find_owner_secret, find_view_key, format_fragment
-from wraft.web._shell.storage.cluster_store import (
-    ClusterStore,
-    StoredCluster,
-    delete_cluster,
-    delete_pending_changes,
-    stored_clusters,
-)
+from wraft.web._shell.storage.catalogue import StoredCluster, delete_cluster, stored_clusters
+from wraft.web._shell.storage.cluster_store import ClusterStore
 from wraft.web._shell.storage.data_file import MAX_FILE_BYTES, BadFile, kind_of_file
+from wraft.web._shell.storage.pending_changes import delete_pending_changes
 from wraft.web._shell.ui.messages import (
     KIND_NAMES,
     Question,

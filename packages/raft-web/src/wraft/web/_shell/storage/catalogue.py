@@ -1,0 +1,73 @@
+"""Lists and deletes the clusters that this browser stores for an app."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import NamedTuple
+
+import msgspec
+
+from wraft.storage import indexeddb, localstorage
+from wraft.storage.indexeddb import Browser
+from wraft.storage.localstorage import Area, keys_under
+from wraft.transport.common import JsonDecoder, cluster_name
+from wraft.web._shell.storage.cluster_store import (
+    VIEW_LINK,
+    Bookmark,
+    ViewLink,
+    bookmarks_of,
+    keys_of,
+    submitted_forms,
+)
+
+
+class StoredCluster(NamedTuple):
+    """A cluster of which this browser stores something."""
+
+    name: str
+    bookmark: Bookmark | None
+    view_link: ViewLink | None = None
+
+
+async def stored_clusters(area: Area, browser: Browser, app: str) -> list[StoredCluster]:
+    """Return all stored clusters of `app`, the last used one first.
+
+    :raises StorageError: the browser refuses to list its databases
+    """
+    bookmarks = bookmarks_of(area, app)
+    on_disk = await indexeddb.clusters(browser, app)
+    found = [
+        StoredCluster(name, bookmarks.get(name))
+        for name in {*localstorage.clusters(area, app), *on_disk, *bookmarks}
+        if not (name in bookmarks and bookmarks[name].is_hidden)
+    ]
+    for item in keys_under(area, VIEW_LINK.format(app=app, name="")):
+        with suppress(msgspec.MsgspecError):
+            link = JsonDecoder(ViewLink).decode(area.getItem(item))
+            found.append(StoredCluster(link.name, None, link))
+    return sorted(
+        found,
+        key=lambda cluster: (-(cluster.bookmark.used if cluster.bookmark else 0), cluster.name),
+    )
+
+
+def last_bookmark(area: Area, app: str) -> Bookmark | None:
+    """Return the bookmark of the cluster that was used last, or None if there is no bookmark."""
+    return max(bookmarks_of(area, app).values(), key=lambda bookmark: bookmark.used, default=None)
+
+
+async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> None:
+    """Remove all that this browser stores about a cluster. If interrupted, call it again.
+
+    :raises StorageError: the browser refuses, or another tab uses the data
+    """
+    for earlier, bookmark in bookmarks_of(area, app).items():
+        if bookmark.is_hidden and cluster_name(bookmark.moved_to) == name:
+            await delete_cluster(area, browser, app, earlier)
+    localstorage.clear(area, app, name)  # first, because a journal does not start without its votes
+    await indexeddb.clear(browser, app, name)
+    submitted = [
+        item for item, key in submitted_forms(area, app).items() if cluster_name(key) == name
+    ]
+    for item in *submitted, *keys_of(area, app, name):
+        area.removeItem(item)
