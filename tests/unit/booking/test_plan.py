@@ -36,7 +36,7 @@ def test_the_first_take_asks_for_a_name_and_takes_nothing_without_one(visit: Vis
 def test_a_booking_shows_the_current_name_or_else_the_stored_one(visit: Visit[Plan]) -> None:
     visit.open("Adda").click("Take: Ladder")
     visit.names["Adda"] = "Ada"
-    visit.replica.propose(Plan.restore("2", Slot("Drill", "unlisted", "Bo")))
+    visit.replica.propose(Plan.restore("2", Slot("Drill", "unlisted", "Bo")), is_owner=True)
     assert "Ladder Ada Free it Drill Bo" in visit.windows[0].text
 
 
@@ -76,6 +76,7 @@ def test_a_slot_that_has_another_holder_meanwhile_is_not_freed(visit: Visit[Plan
         Plan.rename("Mine"),
         Plan.add("Saw"),
         Plan.restore("3", Slot("Saw")),
+        Plan.restore("1", Slot("Ladder", "Ben", "Ben")),
         Plan.relabel("1", "Saw"),
         Plan.move("1", 1),
         Plan.remove("1"),

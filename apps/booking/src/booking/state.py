@@ -61,6 +61,8 @@ class Plan(Struct):
             require_organiser(context)
             self.slots[id] = slot
         elif not current.holder:
+            if slot.holder != context.sender and not context.is_owner:
+                raise Refused("Only the organiser can book a slot for somebody else.")
             self.slots[id] = Slot(current.label, slot.holder, slot.name)
 
     @command
