@@ -158,7 +158,8 @@ class Person:
             if (dialog := dialog_of(page)) is None:
                 if name_on(page) in {"", self.name}:
                     return page
-                await self.press("own-person", "other-person")
+                await self.press("own-person")
+                await self._leave()
             elif dialog.find("own-name"):
                 await self._say_name(dialog)
             else:
@@ -175,6 +176,12 @@ class Person:
     async def _confirm_person(self) -> None:
         await self._story.wait(_READING_TIME)
         await self.press("confirm-person")
+        await self._story.wait(_READING_TIME)
+
+    async def _leave(self) -> None:
+        await self.press("other-person")
+        await self._story.wait(_READING_TIME)
+        await self.press("confirm-leaving")
 
     async def _row(self, number: int, control: str) -> tuple[Row, Element]:
         row = pick([row for row in rows_of(await self.app()) if row.element.find(control)], number)
@@ -255,6 +262,8 @@ class Person:
         page = await self.app()
         if not self._has_said_name and not rows_of(page):
             # The page is restarting. It did not get to ask for the name that a booking needs.
+            self._oracle.on_removed(f"{row.text}: {self.name}")
+        elif rows_of(page) and not name_on(page):  # Nobody has confirmed who this is.
             self._oracle.on_removed(f"{row.text}: {self.name}")
         await self._note_refusal(f"{row.text}: {self.name}", before)
 
@@ -467,16 +476,22 @@ class Person:
         await self.do_name(0)
 
     async def do_pose(self, number: int) -> None:
-        """Continue as somebody else, look into another list, and then correct the name."""
-        self._names.add(name := await self._pick_somebody(number))
+        """Claim to be somebody else, which only an owner may, and look into another list."""
+        name = await self._pick_somebody(number)
+        if self.may_own:
+            self._names.add(name)
         await self._confirm_person()
         _, elsewhere = await self._glimpse("#new-devices")
         check_who_is_who(elsewhere, {self.name}, may_own=True)
         await self.do_open(0)
         await self._story.wait(_READING_TIME)
+        if (await self.look()).find("show-request"):
+            await self.press("show-request")
+            await self._story.wait(_READING_TIME)
+            await self.press("withdraw-request")
         await self.press("own-person")
         if not (await self.look()).find("own-name"):
-            await self.press("other-person")
+            await self._leave()
             if name_on(await self.look()) == name:
                 raise BrokenPromise("who is who", f"{self.name} cannot stop being {name}")
         await self.app()

@@ -9,7 +9,7 @@ from playwright.sync_api import expect
 
 from tests.browser.accessible import SHAPES, violations
 from tests.browser.cluster.booking import add, take
-from tests.browser.cluster.keepers import MakeWorld
+from tests.browser.cluster.keepers import MakeWorld, World
 from tests.browser.cluster.window import Window
 
 pytestmark = pytest.mark.nightly
@@ -18,6 +18,39 @@ pytestmark = pytest.mark.nightly
 def pick(window: Window, name: str) -> None:
     window.by_id("known-person").filter(has_text=name).click()
     window.by_id("confirm-person").click()
+
+
+def inspect(window: Window, step: str) -> None:
+    """Check a dialog at the size of a laptop and of a phone."""
+    for width, height in (1280, 720), (390, 844):
+        window.page.set_viewport_size({"width": width, "height": height})
+        for control in window.page.locator("dialog[open] button").all():
+            expect(control).to_be_in_viewport(ratio=1)
+        window.picture(f"{step}-{width}")
+
+
+def allow_later(world: World, new: Window, known: Window, name: str) -> None:
+    """Let a new device continue as the person of a known one, which is away when it asks."""
+    known.close()
+    pick(world.open(new), name)
+    code = new.by_id("request-code").inner_text()
+    inspect(new, "code")
+    assert [violations(new.page, *shape) for shape in SHAPES] == [[]] * len(SHAPES)
+    new.by_id("cancel-person").click()
+    inspect(new, "waiting")
+    new.close()
+    expect(world.open(known).by_id("person-request")).to_be_visible()
+    inspect(known, "asked")
+    known.by_id("answer-request").click()
+    known.by_id("typed-code").fill("12345")
+    known.by_id("allow-request").click()
+    expect(known.by_id("wrong-code")).to_be_visible()
+    inspect(known, "answer")
+    assert [violations(known.page, *shape) for shape in SHAPES] == [[]] * len(SHAPES)
+    known.by_id("typed-code").fill(code)
+    known.by_id("allow-request").click()
+    expect(known.by_id("person-request")).to_be_hidden()
+    world.open(new)
 
 
 def arrive_and_take(window: Window, name: str, label: str) -> None:
@@ -32,6 +65,22 @@ def keep_owner_link(window: Window) -> str:
     window.by_id("close-owner-link").click()
     expect(window.by_id("owner-notice")).to_be_hidden()
     return link
+
+
+def keep_personal_link(window: Window) -> str:
+    window.by_id("own-person").click()
+    inspect(window, "profile")
+    window.by_id("show-personal-link").click()
+    link = window.by_id("personal-link").input_value()
+    inspect(window, "personal-link")
+    return link
+
+
+def leave(window: Window) -> None:
+    for name in "own-person", "other-person":
+        window.by_id(name).click()
+    inspect(window, "leaving")
+    window.by_id("confirm-leaving").click()
 
 
 def expect_holders(window: Window, *holders: str) -> None:
@@ -62,6 +111,7 @@ def test_a_booking_follows_the_person_and_the_organisers_role_the_owner_link(
     arrive_and_take(world.open(ada), "Ada", "Drill")
     expect_holders(ola, "Yours, as Ola", "Ada", "Free")
     close_and_clear_storage(ola)
+    personal_link = keep_personal_link(ada)
     ada.close()
 
     # A second device, while only the keeper is there.
@@ -69,22 +119,21 @@ def test_a_booking_follows_the_person_and_the_organisers_role_the_owner_link(
     expect(tablet.by_id("own-name")).to_be_focused()
     tablet.picture("who")
     assert [violations(tablet.page, *shape) for shape in SHAPES] == [[]] * len(SHAPES)
-    pick(tablet, "Ada")
+    tablet.page.goto(personal_link.replace(ada.origin, tablet.origin))
+    tablet.by_id("confirm-person").click()
     expect_holders(tablet, "Ola", "Yours, as Ada", "Free")
+    assert "personal" not in tablet.page.url
     expect(tablet.page.get_by_role("button", name="Remove: Saw")).to_be_hidden()
     tablet.close()
 
     # After clearing storage.
     pick(world.open(ola), "Ola")
-    expect_holders(ola, "Yours, as Ola", "Ada", "Free")
-    expect(ola.page.get_by_role("button", name="Remove: Saw")).to_be_hidden()
+    expect(ola.by_id("request-code")).to_be_visible()
+    expect_holders(ola, "Ola", "Ada", "Free")
     ola.page.goto(owner_link)  # Only the fragment changes.
     ola.page.get_by_role("button", name="Remove: Saw").click()
     ola.by_id("confirm").click()
     expect_holders(ola, "Yours, as Ola", "Ada")
-    ola.by_id("own-person").click()
-    ola.picture("own-name")
-    ola.by_id("cancel-person").click()
 
     # Under a new link, a known device is not asked.
     for name in "invite", "invite-options", "new-link", "make-link":
@@ -93,8 +142,10 @@ def test_a_booking_follows_the_person_and_the_organisers_role_the_owner_link(
     ola.by_id("close-invite").click()
     world.link = ola.fragment
     expect_holders(world.open(tablet), "Ola", "Yours, as Ada")
-    pick(world.open(laptop), "Ada")
+    allow_later(world, laptop, tablet, "Ada")
     expect_holders(laptop, "Ola", "Yours, as Ada")
+    leave(laptop)
+    expect_holders(laptop, "Ola", "Ada")
     laptop.close()
     tablet.close()
     ola.close()
@@ -132,17 +183,21 @@ def test_a_guest_who_taps_everything_leaves_the_right_names_on_the_right_slots(
     mia.wait_for("running")
     mia.by_id("known-person").filter(has_text="Ben").click()
     expect(mia.by_id("reject-person")).to_be_focused()
-    mia.picture("confirm")
+    inspect(mia, "confirm")
     mia.by_id("reject-person").click()
     expect(mia.by_id("own-name")).to_be_focused()
     buttons = mia.page.locator(".slots button")
     for name in "Ada", "Ben", "Ola":
         pick(mia, name)
-        expect(buttons).to_have_text(["Give back", "Take"])
+        expect(mia.by_id("request-code")).to_be_visible()
+        expect(buttons).to_have_text(["Take"])
+        mia.by_id("cancel-person").click()
+        ola.by_id("answer-request").click()
+        inspect(ola, "decline")
+        ola.by_id("decline-request").click()
+        expect(mia.by_id("own-request")).to_contain_text("declined")
+        mia.by_id("dismiss-request").click()
         mia.by_id("own-person").click()
-        expect(mia.by_id("other-person")).to_have_text(f"I am not {name}")
-        expect(mia.by_id("own-name")).to_have_count(0)
-        mia.by_id("other-person").click()
     arrive_and_take(mia, "Mia", "Music")
     expect(buttons).to_have_text(["Give back"])
     expect(mia.by_id("owner-notice")).to_contain_text("you are a guest")

@@ -119,6 +119,9 @@ def test_friends_split_costs_and_one_deletes_hers_on_a_second_device(
     second = Phone(context, site.origins[2], ann.fragment)
     second.by_id("known-person").filter(has_text="Ann").click()
     second.by_id("confirm-person").click()
+    ann.by_id("answer-request").click()
+    ann.by_id("typed-code").fill(second.by_id("request-code").inner_text())
+    ann.by_id("allow-request").click()
     second.button("Delete Groceries").click()
     expect(ben.rows).to_contain_text(["owes €9.00", "gets back €9.00"])
 

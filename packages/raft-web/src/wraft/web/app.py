@@ -166,7 +166,8 @@ class Room(Protocol[T_co]):
         """The person in this window. The shell lets people choose their name and colour.
 
         If an app uses this or `name_of`, a new device asks "Who are you?" and offers the names
-        that people have chosen. The answer can change `id`; pending changes keep their sender.
+        that people have chosen. `id` changes once that person or an owner has consented, which can
+        be much later. Earlier and pending changes keep their sender.
         """
 
     @property
@@ -316,8 +317,9 @@ class PageOptions(NamedTuple):
     :param missing_items: lets the shell restore items from an old or daily version. It takes the
         current state and the other one, and must not modify them. For each item that only the
         other has, it returns a description for the user and the command that adds the item. If
-        that is None, the user is told to repeat the change. Once nothing is missing, the version's
-        banner disappears.
+        that is None, or would be refused for this user, they are told to repeat the change. Every
+        member has this dialog, so the command must check its sender like any other. Once nothing
+        is missing, the version's banner disappears.
     :param viewable: offer a view-only link. The page must then need only a `Room`.
     :param keeps_refused: see `wraft.web.App`
     :param bar: see `wraft.web.App`

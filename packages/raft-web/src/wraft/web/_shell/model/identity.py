@@ -2,12 +2,12 @@
 
 A browser has one `Profile`, which it uses when entering new clusters. A cluster's metadata, which
 keepers store encrypted, lists the people who have chosen a name. Another device can continue as one
-of them, in that cluster only, but never writes their entry, so a mistake cannot rename anybody.
-Nothing is verified, because members trust each other.
+of them with their `consent`, in that cluster only, but never writes their entry.
 """
 
 from __future__ import annotations
 
+import re
 import secrets
 import unicodedata
 from binascii import crc32
@@ -20,6 +20,7 @@ import msgspec
 from msgspec.structs import asdict, replace
 
 from wraft.transport.common import JsonDecoder
+from wraft.web._shell.model.consent import Consent, Request
 from wraft.web._shell.model.ownership import Ownership
 from wraft.web._shell.storage.cluster_store import IDENTITY
 from wraft.web._shell.storage.people import PERSON, Listing, people_in
@@ -48,6 +49,8 @@ COLOURS: Final = {
 
 _KEY: Final = "raft-person"
 _JOINER: Final = "\u200d"  # within emojis
+_UNSEEN: Final = re.compile(r"[\s\u034f\u115f\u1160\u200d\u2800\ufe00-\ufe0f]")
+"""Spaces, fillers, joiners and variation selectors."""
 
 # For people who have not chosen a name: 840 friendly ones, like "Quiet Otter".
 _ADJECTIVES: Final = """
@@ -85,6 +88,11 @@ def clean_name(text: str) -> str:
         if character.isspace() or character == _JOINER or unicodedata.category(character)[0] != "C"
     )
     return " ".join("".join(visible).split())[:MAX_DISPLAY_NAME].strip(f" {_JOINER}")
+
+
+def _comparable(name: str) -> str:
+    """Remove case, spaces, and the differences that do not show."""
+    return _UNSEEN.sub("", unicodedata.normalize("NFKC", name).casefold())
 
 
 def initials(name: str) -> str:
@@ -163,12 +171,17 @@ class Directory:
             self.profiles[person] = Profile(name, colour, chosen=True, id=person)
 
     def find(self, name: str) -> Profile | None:
-        """Return a person with this name, ignoring case."""
-        wanted = name.casefold()
+        """Return a person whose name reads the same as this one."""
+        wanted = _comparable(name)
         return next(
-            (profile for profile in self.profiles.values() if profile.name.casefold() == wanted),
+            (profile for profile in self.profiles.values() if _comparable(profile.name) == wanted),
             None,
         )
+
+    def rival(self, person: str, name: str) -> Profile | None:
+        """Return somebody else who has this name, unless `person` is listed with it too."""
+        own = self.profiles.get(person)
+        return None if own and _comparable(own.name) == _comparable(name) else self.find(name)
 
     def name_of(self, person: str, default: str = "") -> str:
         """Return a person's chosen name, else `default`, else a generated name or "Somebody"."""
@@ -193,6 +206,7 @@ class Identity:
     def __init__(self, store: ClusterStore) -> None:
         self.directory = Directory()
         self.ownership = Ownership(store)
+        self.consent = Consent(store, self.ownership)
         self._store = store
         self._own = load_profile(store.area)
         self._notes = store.load(IDENTITY, _Notes)
@@ -206,7 +220,9 @@ class Identity:
         listed = self.directory.profiles
         if other := self._notes.continues_as:
             return listed.get(other.id, other)
-        if known := self._notes.renamed or listed.get(person):
+        if (renamed := self._notes.renamed) and not self.directory.rival(person, renamed.name):
+            return renamed
+        if known := listed.get(person):
             return known
         if own.chosen and self.directory.find(own.name) is None:
             return replace(own, id=person)
@@ -236,14 +252,38 @@ class Identity:
         self._set_own(replace(self._own, name=name, colour=colour, chosen=True))
         self._note(renamed=replace(self._own, id=self._notes.person))
 
-    def continue_as(self, profile: Profile) -> None:
+    def requests(self) -> list[Request]:
+        """Return the requests of other devices that the user may answer."""
+        requests = self.consent.to_answer(self.profile.id)
+        return [request for request in requests if request.person in self.directory.profiles]
+
+    def claimed(self) -> Profile | None:
+        """Return the person whose personal link the user has opened."""
+        return self.directory.profiles.get(self.consent.claimed(self.directory.profiles) or "")
+
+    def update(self, metadata: Mapping[str, bytes], index: int) -> None:
+        """Follow the cluster's metadata, and continue as a person once that is approved."""
+        self.directory.update(metadata)
+        self.ownership.update(metadata)
+        self.consent.update(metadata, index)
+        if profile := self.directory.profiles.get(self.consent.granted or ""):
+            self._continue_as(profile)
+            self.consent.withdraw()
+
+    def _continue_as(self, profile: Profile) -> None:
         """Act as a listed person in this cluster, until `leave`."""
-        if profile.id in self._notes.left:
-            self._note(person=profile.id)
+        notes = self._notes
+        if profile.id in notes.left and profile.id != notes.person:
+            left = tuple(dict.fromkeys((*notes.left, notes.person)))
+            self._note(person=profile.id, left=left, renamed=None)
         self._note(continues_as=None if profile.id == self._notes.person else profile)
 
     def leave(self) -> None:
-        """Undo `continue_as`, or else become a new person, as on a shared device."""
+        """Return to this browser's own person, or else become a new one, as on a shared device.
+
+        Coming back needs consent, since the next user may be somebody else.
+        """
+        self.consent.withdraw()
         if self._notes.continues_as:
             self._note(continues_as=None)
         else:
@@ -258,6 +298,7 @@ class Identity:
         for store in earlier:
             if (old := store.load(IDENTITY, _Notes)).person:
                 self._note(**asdict(old))
+                self.consent.inherit(store)
                 return
 
     def unpublished(self) -> dict[str, bytes]:

@@ -13,7 +13,7 @@ from __future__ import annotations
 import asyncio
 import secrets
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any, Final
@@ -287,6 +287,19 @@ class Presence:
         is_unknown = self.app_asks_who and not self.identity.has_arrived
         return is_unknown and has_data(self._node.status())
 
+    @property
+    def is_closed(self) -> bool:
+        """Whether the link was replaced, so that no request can be made or answered here."""
+        return self._node.status().closed
+
+    @property
+    def has_wrong_personal_link(self) -> bool:
+        """Whether the user has opened a personal link that belongs to nobody here."""
+        identity = self.identity
+        if not identity.consent.has_claim or identity.claimed():
+            return False
+        return has_data(self._node.status())
+
     def update(self) -> None:
         """Follow the cluster's people and owners, and publish what it lacks about this device.
 
@@ -294,9 +307,9 @@ class Presence:
         """
         identity = self.identity
         status = self._node.status()
-        identity.directory.update(self._node.admin.metadata)
+        admin = self._node.admin
         was_owner = identity.ownership.is_owner
-        identity.ownership.update(self._node.admin.metadata)
+        identity.update(admin.metadata, admin.metadata_index)
         if identity.ownership.is_owner != was_owner:
             self._scheduler.refresh_app()
         if identity.profile != self._profile:
@@ -308,13 +321,19 @@ class Presence:
             return
         if not identity.has_arrived and not identity.candidates():
             identity.arrive()
-        if entry and status.leader and not (self._is_publishing or status.closed or status.error):
+        if not status.leader or self._is_publishing or status.closed or status.error:
+            return
+        if requests := identity.consent.unpublished(identity.profile.id):
+            # The index keeps an approval from following a withdrawal, or the end of this link.
             self._is_publishing = True
-            self._scheduler.spawn(self._publish(entry))
+            self._scheduler.spawn(self._publish(entry | requests, admin.metadata_index))
+        elif entry:
+            self._is_publishing = True
+            self._scheduler.spawn(self._publish(entry, None))
 
-    async def _publish(self, entry: dict[str, bytes]) -> None:
+    async def _publish(self, entry: Mapping[str, bytes | None], index: int | None) -> None:
         with suppress(RaftError):  # `update` tries again.
-            await self._node.admin.set_metadata(entry)
+            await self._node.admin.set_metadata(entry, expected_index=index)
         self._is_publishing = False
 
     def _on_change(self) -> None:

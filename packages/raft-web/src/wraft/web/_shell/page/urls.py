@@ -32,6 +32,7 @@ NEW: Final = {f"new-{kind}": kind for kind in Kind} | {THREE_WINDOWS: Kind.DEVIC
 
 _OWNER_SECRET: Final = re.compile(r"[0-9a-f]{32}/owner=([0-9a-f]*)")
 """An owner link has its secret after the key, instead of a route."""
+_PERSONAL_SECRET: Final = re.compile(r"[0-9a-f]{32}/personal=([0-9a-f]*)")
 
 
 class Fragment(NamedTuple):
@@ -152,6 +153,17 @@ def owner_link(address: PageAddress, key: str, secret: str) -> str:
 def find_owner_secret(text: str) -> str | None:
     """Extract the secret, which may be wrong or cut off; None if the text has no owner link."""
     found = _OWNER_SECRET.search(unescape(text).lower())
+    return found[1] if found else None
+
+
+def personal_link(address: PageAddress, key: str, secret: str) -> str:
+    """The link that also lets the device that opens it continue as one person."""
+    return f"{own_link(address, key)}personal={secret}"
+
+
+def find_personal_secret(text: str) -> str | None:
+    """Like `find_owner_secret`, for a personal link."""
+    found = _PERSONAL_SECRET.search(unescape(text).lower())
     return found[1] if found else None
 
 

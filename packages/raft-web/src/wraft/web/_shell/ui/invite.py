@@ -22,6 +22,7 @@ from wraft.transport.common.cluster_key import kind_of
 from wraft.transport.keeper import Platform, Unsupported, view_key_of
 from wraft.web import html as h
 from wraft.web._shell.page.urls import introducer_urls, other_links, own_link, owner_link
+from wraft.web._shell.ui.clipboard import Clipboard
 from wraft.web._shell.ui.messages import KIND_NAMES, button, dialog, error_text, line, more_view
 from wraft.web._shell.ui.saving import CHANGING_KIND
 
@@ -35,8 +36,6 @@ if TYPE_CHECKING:
     from wraft.web._shell.ui.screen import Facts
 
 _IS_NEW: Final = "The link has changed. If you sent the old one, send everybody the new one."
-
-_COPIED_TIME: Final = 1.5  # seconds
 
 _CODE_DELAY: Final = 0.05
 """Seconds to let the browser draw the dialog before the slower work of making the QR code."""
@@ -79,7 +78,7 @@ class Invitation:
         self._urls = {"edit": own_link(document.address, key, document.settings.link)}
         self._codes: dict[str, str] = {}
         """The QR code of each kind of link that the dialog has shown."""
-        self._copied = ""
+        self._clipboard = Clipboard(document)
         self._shows_owner_link = False
         self._unopened: dict[int, str] = {}
         """The links that `windows_view` still offers, by the number of their window."""
@@ -224,7 +223,7 @@ class Invitation:
         return (
             h.div(
                 h.input(readonly=True, value=url, aria_label="Link", data_testid="invite-link"),
-                self._copy_button("copy-link", url, "copy primary", autofocus=is_shown),
+                self._clipboard.button("copy-link", url, "copy primary", autofocus=is_shown),
                 can_share and button("Share…", "share", self._share, "primary"),
                 class_="copied link",
             ),
@@ -254,7 +253,7 @@ class Invitation:
             settings.token_url and quiet(ask, h.code("token"), " there."),
             h.div(
                 h.code(command, tabindex=0, data_testid="keep-command"),
-                self._copy_button("copy-command", command, "copy"),
+                self._clipboard.button("copy-command", command, "copy"),
                 class_="copied",
             ),
             quiet(
@@ -298,7 +297,7 @@ class Invitation:
                 h.input(
                     readonly=True, value=url, aria_label="Owner link", data_testid="owner-link"
                 ),
-                self._copy_button("copy-owner-link", url, "copy primary", autofocus=True),
+                self._clipboard.button("copy-owner-link", url, "copy primary", autofocus=True),
                 class_="copied link",
             ),
             h.p(
@@ -361,10 +360,6 @@ class Invitation:
         features = f"noopener,popup,left={left},top={window.screenY},{size}"
         window.open(self._unopened.pop(number), "_blank", features)
 
-    def _copy_button(self, name: str, text: str, kind: str, **more: object) -> h.Element:
-        label = "Copied" if text == self._copied else "Copy"
-        return button(label, name, partial(self._copy, text), kind, **more)
-
     def _choose(self, access: str) -> None:
         self._access = access
         self._make_code()
@@ -376,18 +371,6 @@ class Invitation:
             code = segno.make_qr(self._urls[self._access], error="m")
             self._codes[self._access] = code.svg_data_uri(border=2, omitsize=True)
             self._document.redraw()
-
-    async def _copy(self, text: str) -> None:
-        try:
-            await self._document.window.navigator.clipboard.writeText(text)
-        except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
-            message = f"The browser refused to copy: {error_text(error)}."
-            self._document.messages.show(message, "note")
-            return
-        self._copied = text
-        self._document.redraw()
-        await asyncio.sleep(_COPIED_TIME)
-        self._copied = ""
 
     async def _share(self) -> None:
         """Open the device's share sheet. Cancelling it is not an error."""

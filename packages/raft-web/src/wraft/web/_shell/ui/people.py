@@ -1,6 +1,7 @@
 """The people in the status bar, and the dialog for one's own name."""
 
 import asyncio
+from collections.abc import Callable
 from functools import partial
 from typing import Final
 
@@ -16,8 +17,10 @@ from wraft.web._shell.model.identity import (
     initials,
 )
 from wraft.web._shell.model.presence import Presence
+from wraft.web._shell.ui.clipboard import Clipboard
 from wraft.web._shell.ui.document import Document
 from wraft.web._shell.ui.messages import button, dialog
+from wraft.web._shell.ui.requests import Requests
 from wraft.web.app import JsElement
 
 MAX_SHOWN: Final = 4
@@ -38,14 +41,38 @@ class PeopleBar:
         self._edited: Profile | None = None
         """What the dialog began with, while it is open."""
         self._closed = asyncio.Event()
-        self._picked: Profile | None = None
-        """The listed person whom the user has yet to confirm."""
+        self._step: Callable[[], h.Child] | None = None
+        """What the dialog shows instead of the user's name."""
         self._confirm_timer: asyncio.TimerHandle | None = None
+        self._consent = presence.identity.consent
+        self._clipboard = Clipboard(document)
+        self._opens_links = bool(document.settings.entry)
+        """False with `join`, whose pages open no personal link."""
+        self.requests = Requests(document, presence, self._show_request, self.update)
 
     def update(self) -> None:
         """Call `Presence.update`, and ask who the user is if that is necessary."""
+        request = self._consent.request
         self._presence.update()
-        if self._presence.must_ask_who and self._edited is None:
+        profile = self._identity.profile
+        if request and not self._consent.request:
+            self._close()
+            self._document.messages.show_briefly(f"You are now {profile.name}.")
+            self._document.redraw()
+        elif self._step == self._waiting and self._consent.is_declined:
+            self._close()
+            self._document.redraw()
+        if self._edited is not None:
+            return
+        claimed = self._identity.claimed() if self._consent.has_claim else None
+        if claimed and claimed.id == profile.id:
+            self._consent.drop_claim()
+        elif claimed and not self._presence.is_closed:
+            # Ask first, because somebody may have sent their own link as an invitation.
+            self._open(profile if profile.chosen else replace(profile, name=""))
+            self._pick(claimed)
+            self._document.redraw()
+        elif self._presence.must_ask_who:
             self._ask()
 
     def view(self) -> h.Element:
@@ -77,8 +104,8 @@ class PeopleBar:
     def dialog(self) -> h.Element:
         if self._edited is None:
             content = None
-        elif self._picked is not None:
-            content = self._question(self._picked)
+        elif self._step is not None:
+            content = self._step()
         elif self._identity.can_rename:
             content = self._form(self._edited)
         else:
@@ -120,6 +147,7 @@ class PeopleBar:
                 is_listed and not is_arriving and self._leave_button(profile, "text"),
                 class_="buttons",
             ),
+            is_listed and not is_arriving and self._link_button(),
             h.div(
                 h.p("Been here before?", class_="quiet"), known, class_="known", hidden=not known
             ),
@@ -129,24 +157,99 @@ class PeopleBar:
     def _question(self, profile: Profile) -> h.Element:
         name = profile.name
         noun = self._document.settings.noun
-        confirm = partial(self._continue_as, profile)
-        is_early = self._confirm_timer is not None
+        text = f"What you do in this {noun} will count as theirs. If not, choose another name."
+        is_entitled = self._consent.is_entitled(profile.id)
+        confirm = partial(self._request, profile)
         return h.div(
             h.h2(f"Are you the {name} who was here before?", id="raft-profile"),
-            h.p(f"What you do in this {noun} will count as theirs. If not, choose another name."),
+            h.p(text),
+            not is_entitled and h.p(f"{name} or an owner of this {noun} must confirm it."),
             h.p(
-                button(f"I am {name}", "confirm-person", confirm, "", disabled=is_early),
-                button(
-                    "No",
-                    "reject-person",
-                    self._reject,
-                    "",
-                    on_mount=lambda element: element.focus(),
-                ),
+                self._delayed_button(f"I am {name}", "confirm-person", confirm),
+                button("No", "reject-person", self._reject, "", on_mount=_focus),
                 class_="buttons",
             ),
             key="question",
         )
+
+    def _waiting(self) -> h.Child:
+        consent = self._consent
+        if (request := consent.request) is None:
+            return None
+        name = self._identity.directory.name_of(request.person)
+        noun = self._document.settings.noun
+        own = self._identity.profile.name
+        content: h.Child = h.p("Waiting for a connection. Keep this page open.", role="status")
+        if self._presence.is_closed:
+            content = h.p("This link was replaced. Open the new one first.")
+        elif consent.is_sent and not consent.is_entitled(request.person):
+            content = (
+                h.p(f"Enter this code in the {noun} on your other device, or tell it to an owner."),
+                h.p(request.code, class_="request-code", data_testid="request-code"),
+                self._opens_links and h.p("Or open your personal link."),
+                h.p(f"Until then you are {own}, and what you do keeps that name.", class_="quiet"),
+            )
+        return h.div(
+            h.h2(f"Continue as {name}", id="raft-profile"),
+            content,
+            h.p(
+                self._delayed_button("Withdraw", "withdraw-request", self._withdraw),
+                button("Close", "cancel-person", self._close, "primary", on_mount=_focus),
+                class_="buttons",
+            ),
+            key="waiting",
+        )
+
+    def _link_button(self) -> h.Child:
+        show = partial(self._show, self._link_step)
+        return self._opens_links and h.p(button("Your personal link…", "show-personal-link", show))
+
+    def _link_step(self) -> h.Element:
+        return h.div(
+            h.h2("Your personal link", id="raft-profile"),
+            h.p("Save it in your notes. Open it on a new device, or if this one is cleared."),
+            self._link(),
+            h.p(
+                button("Done", "cancel-person", self._close, "", on_mount=_focus), class_="buttons"
+            ),
+            key="link",
+        )
+
+    def _link(self) -> h.Child:
+        profile = self._identity.profile
+        url = self._consent.personal_link(self._document.address, profile.id)
+        return (
+            h.div(
+                h.input(
+                    readonly=True,
+                    value=url,
+                    aria_label="Personal link",
+                    data_testid="personal-link",
+                ),
+                self._clipboard.button("copy-personal-link", url, "copy primary"),
+                class_="copied link",
+            ),
+            h.p(h.b("Do not send it to others:"), f" it lets them act as {profile.name}."),
+        )
+
+    def _leaving(self) -> h.Element:
+        name = self._identity.profile.name
+        ways = f"another device of {name} or an owner must confirm it"
+        link = ", unless you save this personal link" if self._opens_links else ""
+        return h.div(
+            h.h2(f"Stop being {name} here?", id="raft-profile"),
+            h.p(f"If you want to come back, {ways}{link}."),
+            self._opens_links and self._link(),
+            h.p(
+                self._delayed_button(f"I am not {name}", "confirm-leaving", self._leave),
+                button("Cancel", "cancel-person", self._close, "", on_mount=_focus),
+                class_="buttons",
+            ),
+            key="leaving",
+        )
+
+    def _delayed_button(self, label: str, name: str, action: Callable[[], None]) -> h.Element:
+        return button(label, name, action, "", disabled=self._confirm_timer is not None)
 
     def _continued(self, profile: Profile) -> h.Element:
         noun = self._document.settings.noun
@@ -159,10 +262,12 @@ class PeopleBar:
                 self._leave_button(profile, ""),
                 class_="buttons",
             ),
+            self._link_button(),
         )
 
     def _leave_button(self, profile: Profile, kind: str) -> h.Element:
-        return button(f"I am not {profile.name}", "other-person", self._leave, kind)
+        ask = partial(self._show, self._leaving)
+        return button(f"I am not {profile.name}", "other-person", ask, kind)
 
     def _others(self) -> h.Element:
         others = [h.li(other.name, style=_colour(other.colour)) for other in self._people.others]
@@ -192,7 +297,8 @@ class PeopleBar:
         self._closed.clear()
 
     def _close(self) -> None:
-        self._edited = self._picked = None
+        self._reject()
+        self._edited = None
         self._closed.set()
         if self._identity.directory.profiles:  # Otherwise they may not have arrived yet.
             self._identity.arrive()
@@ -200,8 +306,7 @@ class PeopleBar:
     def _save(self, name: str, colour: int | None = None) -> None:
         name = clean_name(name)
         own = self._people.profile
-        keeps_name = own.chosen and own.name.casefold() == name.casefold()
-        if not keeps_name and (known := self._identity.directory.find(name)):
+        if name and (known := self._identity.directory.rival(own.id, name)):
             self._pick(known)
             return
         self._close()
@@ -210,7 +315,10 @@ class PeopleBar:
             self.update()
 
     def _pick(self, profile: Profile) -> None:
-        self._picked = profile
+        self._show(partial(self._question, profile))
+
+    def _show(self, step: Callable[[], h.Child]) -> None:
+        self._step = step
         if self._confirm_timer is not None:
             self._confirm_timer.cancel()
         self._confirm_timer = asyncio.get_running_loop().call_later(CONFIRM_DELAY, self._enable)
@@ -220,20 +328,37 @@ class PeopleBar:
         self._document.redraw()
 
     def _reject(self) -> None:
-        self._picked = None
+        if self._step is not None and self._consent.has_claim and self._identity.claimed():
+            self._consent.drop_claim()
+        self._step = None
 
-    def _continue_as(self, profile: Profile) -> None:
+    def _request(self, profile: Profile) -> None:
+        self._consent.ask(profile.id)
+        self._identity.arrive()
+        self._show(self._waiting)
+        self.update()
+
+    def _show_request(self) -> None:
+        self.edit()
+        self._show(self._waiting)
+
+    def _withdraw(self) -> None:
+        self._consent.withdraw()
         self._close()
-        self._identity.continue_as(profile)
         self.update()
 
     def _leave(self) -> None:
+        self._step = None
         self._identity.leave()
         self.update()
         if self._identity.profile.chosen:
             self._close()
         else:
             self._ask()
+
+
+def _focus(element: JsElement) -> None:
+    element.focus()
 
 
 def _focus_and_select(field: JsElement) -> None:
