@@ -164,3 +164,16 @@ async def test_the_member_learns_that_the_user_has_left_the_page(tabs: Tabs, eve
     with patch.object(Presenter, "on_leave") as on_leave:
         tab.dispatch(event)
     on_leave.assert_called()
+
+
+async def test_a_personal_link_leaves_the_address(tabs: Tabs) -> None:
+    tab = await with_data(tabs)
+    address = tab.location.hash
+    link = f"{address}personal={'0' * 24}"
+    tab.location.hash = link
+    tab.dispatch("hashchange")
+    tab.location.reload.assert_called_once()
+    tab = tabs.open(link)
+    await tab.shows_app()
+    assert tab.location.hash == address
+    await eventually(lambda: tab.page.flush() or tab.page.is_shown("wrong-personal-link"))

@@ -20,6 +20,7 @@ from wraft.transport.common import JsonDecoder
 from wraft.transport.common.cluster_key import LINK_QUERY
 from wraft.web._shell.hosts.parent_page import Instruction, ParentPage
 from wraft.web._shell.hosts.tab import Ending, Tab, last_used
+from wraft.web._shell.model.consent import claim_person
 from wraft.web._shell.model.link_rotation import choose_kind
 from wraft.web._shell.model.ownership import Ownership
 from wraft.web._shell.page.settings import Settings
@@ -27,6 +28,7 @@ from wraft.web._shell.page.urls import (
     OVERVIEW,
     THREE_WINDOWS,
     find_owner_secret,
+    find_personal_secret,
     format_fragment,
     parse_fragment,
     repair_link,
@@ -114,6 +116,10 @@ class AppHost:
         secret = find_owner_secret(f"{location.search}{location.hash}")
         if secret is not None and (key := parse_fragment(text).key):
             Ownership(self._tab.store(key)).claim(secret)
+            text = format_fragment(key, "/")
+        secret = find_personal_secret(f"{location.search}{location.hash}")
+        if secret is not None and (key := parse_fragment(text).key):
+            claim_person(self._tab.store(key), secret)
             text = format_fragment(key, "/")
         fragment = parse_fragment(text)
         if text != location.hash:  # People copy the address to invite others.
@@ -225,7 +231,7 @@ class AppHost:
         fragment = parse_fragment(text)
         runner = self._tab.runner
         viewer = self._tab.viewer
-        if find_owner_secret(text) is not None:
+        if find_owner_secret(text) is not None or find_personal_secret(text) is not None:
             location.reload()
         elif viewer is not None and (fragment.view_key == viewer.key or text.startswith("#/")):
             _set_address(format_fragment(str(viewer.key), fragment.route))

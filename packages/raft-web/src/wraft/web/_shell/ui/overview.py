@@ -13,10 +13,16 @@ from wraft.storage.localstorage import Area, lock_member
 from wraft.transport.common import Durability, InvalidInvitationError, Kind
 from wraft.transport.common.cluster_key import durability_of, kind_of, parse_invitation
 from wraft.web import html as h
+from wraft.web._shell.model.consent import claim_person
 from wraft.web._shell.model.earlier_versions import open_copy
 from wraft.web._shell.model.link_rotation import choose_kind, has_newer_link
 from wraft.web._shell.model.ownership import Ownership
-from wraft.web._shell.page.urls import find_owner_secret, find_view_key, format_fragment
+from wraft.web._shell.page.urls import (
+    find_owner_secret,
+    find_personal_secret,
+    find_view_key,
+    format_fragment,
+)
 from wraft.web._shell.storage.catalogue import StoredCluster, delete_cluster, stored_clusters
 from wraft.web._shell.storage.cluster_store import ClusterStore
 from wraft.web._shell.storage.data_file import MAX_FILE_BYTES, BadFile, kind_of_file
@@ -248,6 +254,8 @@ class Overview:
             self._invalid_links.clear()
             if (secret := find_owner_secret(link)) is not None:
                 Ownership(self._store(key)).claim(secret)
+            if (secret := find_personal_secret(link)) is not None:
+                claim_person(self._store(key), secret)
             self._enter(key, bootstrap=False)
 
     async def _ask_to_clear(self, name: str | None = None) -> None:
