@@ -122,7 +122,9 @@ class Presenter:
         self.rotation.is_address_private = is_new and bool(document.settings.entry)
         self.room.continue_changes()
         self.earlier_versions.watch(node, partial(self._restart, AfterStop.REJOIN))
-        self._version_dialogs.attach(self.room, on_add=self.rotation.succeed)
+        self._version_dialogs.attach(
+            self.room, self.room.presence.identity, on_add=self.rotation.succeed
+        )
         # Its own copy is shown immediately, whoever else is here.
         if not (is_new or node.status().log.last_index):
             self._borrowed = BorrowedState(document, node.admin, self.page.make_state, self._borrow)
@@ -389,6 +391,7 @@ class Presenter:
         else:
             controls = self.menu.dialog(panel)
         return (
+            people.requests.view(),
             banners,
             controls,
             self.invitation.view(facts),

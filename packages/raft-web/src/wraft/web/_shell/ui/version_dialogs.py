@@ -10,6 +10,8 @@ from wraft.core.host import Contents
 from wraft.web import html as h
 from wraft.web._shell.model.daily_versions import saved_at
 from wraft.web._shell.model.earlier_versions import EarlierVersions, Version
+from wraft.web._shell.model.identity import Identity
+from wraft.web._shell.model.missing_items import Item, without_refused
 from wraft.web._shell.page.urls import format_fragment
 from wraft.web._shell.storage.cluster_store import has_data
 from wraft.web._shell.storage.data_file import BadFile, encode_file
@@ -42,10 +44,12 @@ class VersionDialogs:
         """The daily versions in the dialog, while it is open."""
         self._add: Callable[[str], None] | None = None
         """Exists once a member runs whose app can compare two versions."""
+        self._identity: Identity
         self._on_add: Callable[[], None]
 
-    def attach(self, room: FullRoom[Any], on_add: Callable[[], None]) -> None:
+    def attach(self, room: FullRoom[Any], identity: Identity, on_add: Callable[[], None]) -> None:
         """Offer to add what is missing to this room, and call `on_add` if the user agrees."""
+        self._identity = identity
         self._on_add = on_add
         missing = self._earlier_versions.missing
         self._add = partial(self._ask_to_add, room=room, missing=missing) if missing else None
@@ -159,15 +163,19 @@ class VersionDialogs:
             self._document.messages.show(str(error))
             return
 
+        def compare() -> list[Item]:
+            state = room.optimistic_state
+            return without_refused(missing(state, old), state, self._identity)
+
         def add() -> None:
             self._on_add()
             # Compare again, because somebody may have added them meanwhile.
-            for _, command in list(missing(room.optimistic_state, old)):
+            for _, command in compare():
                 if command is not None:
                     with suppress(RaftError):  # The room has shown it.
                         room.propose(command)
 
-        items = list(missing(room.optimistic_state, old))
+        items = compare()
         dialog = self._document.dialog
         if names := [f"“{text}”" for text, command in items if command is not None]:
             more = f" and {len(names) - MAX_LISTED} more" if len(names) > MAX_LISTED else ""
