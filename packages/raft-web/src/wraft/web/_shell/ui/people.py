@@ -202,7 +202,8 @@ class PeopleBar:
 
     def _link_button(self) -> h.Child:
         show = partial(self._show, self._link_step)
-        return self._opens_links and h.p(button("Your personal link…", "show-personal-link", show))
+        link = button("Your personal link…", "show-personal-link", show, "")
+        return self._opens_links and h.p(link, class_="personal")
 
     def _link_step(self) -> h.Element:
         return h.div(

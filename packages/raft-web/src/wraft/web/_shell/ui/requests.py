@@ -50,7 +50,7 @@ class Requests:
         if requests:
             banners.append(self._banner(requests[0]))
             actions["answer-request"] = partial(self._open, requests[0])
-        content = self._opened and self._question(self._opened)
+        content = None if self._opened is None else self._question(self._opened)
         return banners_view("Requests", banners, actions), dialog("request", content, self._close)
 
     def _own_banners(self) -> list[Banner]:
