@@ -638,7 +638,8 @@ class Person:
             await self.press("confirm")
         page = await self.app()
         offers = "try-again", "open-new-link", "rejoin", "add-left-behind", "decline-link"
-        for name in *offers, "use-update", "dismiss-owner-notice", "dismiss-mismatch":
+        notices = "dismiss-owner-notice", "dismiss-mismatch", "dismiss-request"
+        for name in *offers, "use-update", *notices:
             if page.find(name):
                 await self.press(name)
                 return
@@ -650,3 +651,27 @@ class Person:
             await self._answer(page, page.all(".retry")[0])
         elif page.find("old-version") and page.text_of("saving").startswith("Saved"):
             await self.press("add-old-version", "confirm")
+        elif page.find("show-request"):
+            await self._seek_consent(page)
+        elif page.find("answer-request") and not await self._is_anybody_asking():
+            await self.press("answer-request", "decline-request")
+
+    async def _is_anybody_asking(self) -> bool:
+        pages = [await person.look() for person in self._story.people.values()]
+        return any(page.find("show-request") for page in pages)
+
+    async def _seek_consent(self, page: Element) -> None:
+        """Tell the code to somebody who can confirm this person, or else withdraw the request."""
+        is_honest = f"confirmed as {self.name}." in page.text_of("own-request")
+        await self.press("show-request")
+        await self._story.wait(_READING_TIME)
+        code = (await self.look()).text_of("request-code")
+        for other in self._story.people.values():
+            asked = (await other.look()).text_of("person-request")
+            if is_honest and code and f"continue as {self.name}." in asked:
+                await other.app()
+                await other.press("answer-request")
+                await other.device.enter(pick((await other.look()).all("typed-code"), 0), code)
+                await self._story.wait(_READING_TIME)
+                return
+        await self.press("withdraw-request")

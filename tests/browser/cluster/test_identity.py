@@ -101,7 +101,7 @@ def test_a_booking_follows_the_person_and_the_organisers_role_the_owner_link(
     tmp_path: Path,
 ) -> None:
     world = make_world(app="booking", default_kind=True)
-    ola, ada, tablet, laptop, _ = world.phones
+    ola, ada, tablet, *_ = world.phones
     world.open(ola)
     for label in "Ladder", "Drill", "Saw":
         add(ola, label)
@@ -142,11 +142,6 @@ def test_a_booking_follows_the_person_and_the_organisers_role_the_owner_link(
     ola.by_id("close-invite").click()
     world.link = ola.fragment
     expect_holders(world.open(tablet), "Ola", "Yours, as Ada")
-    allow_later(world, laptop, tablet, "Ada")
-    expect_holders(laptop, "Ola", "Yours, as Ada")
-    leave(laptop)
-    expect_holders(laptop, "Ola", "Ada")
-    laptop.close()
     tablet.close()
     ola.close()
 
@@ -159,6 +154,19 @@ def test_a_booking_follows_the_person_and_the_organisers_role_the_owner_link(
     expect_holders(tablet, "Ola", "Yours, as Ada")
     add(tablet, "Rake")
     expect(tablet.page.get_by_role("button", name="Remove: Rake")).to_be_visible()
+
+
+def test_a_request_reaches_its_person_when_they_return(make_world: MakeWorld) -> None:
+    world = make_world(app="booking", default_kind=True)
+    ola, laptop, *_ = world.phones
+    add(world.open(ola), "Ladder")
+    take(ola, "Ladder", "Ola")
+    keep_owner_link(ola)
+    world.share(ola)
+    allow_later(world, laptop, ola, "Ola")
+    expect_holders(laptop, "Yours, as Ola")
+    leave(laptop)
+    expect_holders(laptop, "Ola")
 
 
 def test_a_guest_who_taps_everything_leaves_the_right_names_on_the_right_slots(
