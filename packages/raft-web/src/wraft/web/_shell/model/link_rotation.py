@@ -104,6 +104,7 @@ class _Notes(Struct):
     earlier: dict[str, str] = {}  # initiators by `_secret_of`, where other links can read them
     adopted_by: set[str] = set()  # the clusters that were compared with this one, as it is now
     old_keys: list[str] = []  # of kept clusters, to close at the keepers
+    knows_demotion: bool = False  # The user has read that this link has made them a guest.
 
 
 def choose_kind(store: ClusterStore) -> None:
@@ -115,6 +116,12 @@ def has_newer_link(store: ClusterStore) -> bool:
     """Whether this browser has opened a successor. Any holder of the key can have made that."""
     secret = _secret_of(store.key)
     return any(secret in other.load(LINK_NOTES, _Notes).earlier for other in store.others())
+
+
+def claimed_predecessors(store: ClusterStore) -> list[ClusterStore]:
+    """Return the clusters in this browser that this one claims to replace, perhaps falsely."""
+    earlier = store.load(LINK_NOTES, _Notes).earlier
+    return [other for other in store.others() if _secret_of(other.key) in earlier]
 
 
 class LinkRotation:
@@ -162,6 +169,8 @@ class LinkRotation:
         """The member that has closed this cluster."""
         self.left_behind: list[ClusterStore] = []
         """Earlier clusters and forks for which this device has pending changes."""
+        self.was_owner = False
+        """Whether this device was an owner under an earlier link."""
         self.lacks_release = False
         """Whether the journal of an earlier cluster or a fork needs another version of the page."""
         self.is_address_private = False
@@ -328,6 +337,8 @@ class LinkRotation:
             self.note_predecessors(metadata)
             related = self._related()
             self._identity.inherit(related)
+            earlier = claimed_predecessors(self._store)
+            self.was_owner = any(Ownership(old).is_owner for old in earlier)
             self.left_behind = [other for other in related if self._has_changes(other)]
             self._start("adopt", lambda: self._adopt_all(related))
 
