@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from functools import partial
@@ -41,6 +42,9 @@ if TYPE_CHECKING:
 
 SLOW_AFTER: Final = 0.5
 """Seconds before the bar reports a pending change. Detection can take twice as long."""
+
+_USE_INTERVAL: Final = 1.0
+"""Seconds between two notes that this cluster was changed last. Another tab may come in between."""
 
 _TICK_MARGIN: Final = 0.005
 """Seconds by which a countdown's redraw is delayed. Browsers round their clocks, and an early
@@ -148,7 +152,7 @@ class MemberRoom(BaseRoom):
         self._keeps_refused = keeps_refused
         self._optimistic = OptimisticState()
         self._borrowed_copy: Any = None
-        self._is_used = False
+        self._next_use = 0.0
         self._has_asked_name = False
         self._held: list[_HeldCommand] | None = None
         """The commands that wait while the user is being asked who their sender is."""
@@ -332,8 +336,11 @@ class MemberRoom(BaseRoom):
         elif self._refusal:
             self._document.messages.dismiss(self._refusal)  # The user has read it.
         self._refusal = ""
-        if not self._is_used and self._document.was_touched():  # An app may propose unprompted.
-            self._is_used = True
+        document = self._document
+        is_due = (now := time.monotonic()) >= self._next_use
+        # An app may propose unprompted.
+        if is_due and document.was_touched() and not document.is_hidden():
+            self._next_use = now + _USE_INTERVAL
             self._store.note_use()
 
     def _on_failure(self, error: RaftError) -> None:
