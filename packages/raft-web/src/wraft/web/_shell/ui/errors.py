@@ -179,6 +179,17 @@ def obsolete_change(command: object, *, is_unknown: bool) -> str:
     return f"{message} It contained {entered}." if entered else message
 
 
+def refused_change(command: object, error: errors.RaftError) -> str:
+    """Return why a change was not saved, quoting the user's input.
+
+    :param command: as plain data
+    """
+    is_for_user = isinstance(error, errors.Refused)
+    message = f"{error_text(error)}." if is_for_user else failed_write(error)
+    entered = ", ".join(dict.fromkeys(_entered_values(command)))
+    return f"{message} It contained {entered}." if entered else message
+
+
 def _entered_values(data: object) -> Iterator[str]:
     """Yield the texts and numbers in plain data, without the tags and ids that nobody typed."""
     if isinstance(data, dict):
