@@ -57,15 +57,26 @@
     return date.toLocaleString([], { timeStyle: "short", dateStyle: today ? undefined : "medium" });
   }
 
+  // Returns the view of an empty state (builder/inspection.py), for an owner or for a guest.
+  function emptyView(key, found) {
+    const { content } = /** @type {HTMLTemplateElement} */ (
+      document.getElementById("raft-empty-view")
+    );
+    const guest = /** @type {HTMLTemplateElement} */ (
+      content.querySelector("template[data-guest]")
+    );
+    guest?.remove();
+    const rights = found?.place.replace("raft-web/", "raft-web-ownership/"); // model/ownership.py
+    const isOwner = found ? JSON.parse(localStorage.getItem(rights))?.secret : key === "";
+    return guest && !isOwner ? guest.content : content;
+  }
+
   async function show() {
     const key = keyInAddress();
     const found = bookmark();
     if (key === "" && found && !chosen()) return; // The overview asks (app_host.py).
     const kept = found && app.setHTML && JSON.parse(localStorage.getItem(`${found.place}/view`));
-    const template = /** @type {HTMLTemplateElement} */ (
-      document.getElementById("raft-empty-view")
-    );
-    const empty = template.content;
+    const empty = emptyView(key, found);
     const onlyViews = LINK_TO_VIEW.test(location.hash);
     if (key === undefined && !onlyViews) return;
     const view = document.createElement("div");

@@ -39,7 +39,10 @@ def release_app(app: App, say: Say, mode: Mode = "release") -> None:
 
 
 def empty_view(app: App, say: Say) -> str:
-    """Return the HTML of an empty state, which `_static/last_view.js` shows until Python runs."""
+    """Return the HTML of an empty state, which `_static/last_view.js` shows until Python runs.
+
+    It is the owner's view. A guest's follows in a `<template data-guest>`, if it differs.
+    """
     process = _run("draw", app)
     reason = process.stderr.strip().rpartition("\n")[2]
     if process.returncode and not reason.endswith(_NEEDS_A_BROWSER):
@@ -75,7 +78,9 @@ def _run(step: str, app: App) -> subprocess.CompletedProcess[str]:
 def _draw(app: App) -> str:
     from wraft.web.testing import Visit  # noqa: PLC0415  (it needs an extra)
 
-    return to_html(Visit(pkgutil.resolve_name(app.entry)).open("…").draw())
+    visit = Visit(pkgutil.resolve_name(app.entry))
+    owner, guest = (to_html(visit.open("…").draw()) for _ in range(2))  # Only the first one owns.
+    return owner if guest == owner else f"{owner}<template data-guest>{guest}</template>"
 
 
 def to_html(node: Node) -> str:
