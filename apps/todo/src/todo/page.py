@@ -210,6 +210,7 @@ def row(  # noqa: PLR0917  (keywords would slow down a long list)
         field,
         editors and editor_frame(editors),
         key=id,
+        data_refused="" if failed else None,
         class_=[
             todo.completed and "completed",
             note and note.pending and "pending",

@@ -37,7 +37,8 @@ class App(Generic[T]):
     :param start: called once in each window, before the first Python view
     :param missing_items: see `wraft.web.app.PageOptions`
     :param keeps_refused: let the view show refused changes instead of the shell. They stay in
-        `Room.changes`, even across reloads, until you call `Room.discard`.
+        `Room.changes`, even across reloads, until you call `Room.discard`. The status bar counts
+        them, and leads to the elements that have the attribute `data-refused`.
     :param bar: False if the view replaces the status bar, using `Room.saving`, `Room.invite` and
         `Room.open_menu`. Warnings still appear, and a view-only link keeps its bar.
     """
