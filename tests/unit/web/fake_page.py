@@ -78,7 +78,7 @@ class FakePage(Document):
         self.screens = Mock(requestUpdate=Mock(return_value="checking"))
         super().__init__(settings, window, self.screens)
 
-    def time_text(self, seconds: float) -> str:
+    def time_text(self, seconds: float, *, is_exact: bool = False) -> str:
         return f"{seconds:.0f}"
 
     def _all(self, *, hidden: bool) -> Iterator[tuple[FakeRoot, Element]]:

@@ -72,3 +72,23 @@ async def test_a_page_that_closes_right_after_the_deletion_keeps_the_version(
     await change(bob, -3, ann)
     await devices.reload(ann)
     assert versions(ann) == [3]
+
+
+@pytest.mark.parametrize("is_applied", [False, True])
+async def test_a_list_that_was_never_shared_keeps_a_version_across_an_immediate_reload(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch, *, is_applied: bool
+) -> None:
+    monkeypatch.setattr(CounterApp, "make_state", lambda _: Items())
+    ann = await devices.add(bootstrap=True)
+    ann.session.poll()
+    await ann.app.member.propose(Add(7))
+    await asyncio.sleep(1)
+    ann.session.poll()
+    deletion = ann.app.member.propose(Add(-7))
+    if is_applied:
+        await deletion
+    ann.session.on_leave()
+    assert versions(ann) == [7], "the page may end here"
+    await devices.reload(ann)
+    await ann.until(lambda: ann.app.member.state.total == 0)
+    assert versions(ann) == [7]

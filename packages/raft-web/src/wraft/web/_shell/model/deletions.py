@@ -66,6 +66,16 @@ class Deletions:
             self._compare(_Sample(contents, _size_of(contents.state)), started)
         self._next_check = started + (time.monotonic() - started) / _TIME_SHARE
 
+    def foresee(self, read_next: Callable[[], Contents]) -> None:
+        """Keep the state now if changes that are not applied yet will complete a large deletion.
+
+        :param read_next: returns the state with those changes
+        """
+        before = (time.monotonic() <= self._series_ends and self._before) or self._last
+        with suppress(Exception):  # as in `check`
+            if before and _is_large_deletion(before, _size_of(read_next().state)):
+                self._keep(before.contents)
+
     def _compare(self, sample: _Sample, now: float) -> None:
         last, self._last = self._last, sample
         if last is None or sample.size > last.size:
@@ -76,9 +86,13 @@ class Deletions:
                 self._before = last
             self._series_ends = now + _MAX_PAUSE
             before = self._before
-            if before and before.size - sample.size >= max(before.size * _MIN_SHARE, _MIN_BYTES):
+            if before and _is_large_deletion(before, sample.size):
                 self._keep(before.contents)
                 self._before = None
+
+
+def _is_large_deletion(before: _Sample, size: int) -> bool:
+    return before.size - size >= max(before.size * _MIN_SHARE, _MIN_BYTES)
 
 
 def _size_of(state: Any) -> int:

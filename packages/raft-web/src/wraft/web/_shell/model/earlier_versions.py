@@ -27,7 +27,7 @@ from wraft.storage.localstorage import keys_under
 from wraft.transport.common import new_key, new_node_id
 from wraft.web._shell.model.daily_versions import DailyVersions, is_empty
 from wraft.web._shell.model.ownership import Ownership
-from wraft.web._shell.storage.catalogue import delete_cluster
+from wraft.web._shell.storage.catalogue import Origin, delete_cluster, note_origin
 from wraft.web._shell.storage.cluster_store import (
     OLD_VERSIONS,
     ClusterStore,
@@ -277,9 +277,13 @@ class EarlierVersions:
             self._waived = version.reason
         self._changed()
 
-    async def restore(self, file: str) -> str:
-        """Store a copy as a new cluster, and return its key. Raises like `open_copy`."""
+    async def restore(self, file: str, saved_at: int) -> str:
+        """Store a copy as a new cluster, and return its key. Raises like `open_copy`.
+
+        :param saved_at: the Unix time of that version
+        """
         new = self.store.with_key(new_key(self.store.durability, self.store.kind))
         await open_copy(file, new, self._make_state())
-        new.note_use(is_chosen=True)
+        note_origin(new, Origin(saved_at=saved_at))
+        new.note_use(is_chosen=True, used=0)  # The app's address opens it only after a change.
         return new.key

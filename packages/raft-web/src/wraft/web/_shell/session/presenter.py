@@ -17,6 +17,7 @@ from wraft.web._shell.model.borrowed_state import BorrowedState, Stopwatch
 from wraft.web._shell.model.deletions import Deletions
 from wraft.web._shell.model.handover import KeeperHandover
 from wraft.web._shell.model.link_rotation import LinkRotation, has_newer_link
+from wraft.web._shell.storage.catalogue import announce_origin
 from wraft.web._shell.storage.cluster_store import MAX_TITLE, Evict, has_data
 from wraft.web._shell.ui import connection
 from wraft.web._shell.ui.bar import Actions, banners_view, bar_view, opening_view
@@ -24,6 +25,8 @@ from wraft.web._shell.ui.invite import Invitation
 from wraft.web._shell.ui.menu import AfterStop, Menu, status_rows
 from wraft.web._shell.ui.messages import Question, button
 from wraft.web._shell.ui.new_link import NewLinkDialog
+from wraft.web._shell.ui.overview import origin_text
+from wraft.web._shell.ui.refusals import Refusals
 from wraft.web._shell.ui.screen import Facts, Screen, decide, recovery_notes
 
 if TYPE_CHECKING:
@@ -102,6 +105,7 @@ class Presenter:
         self._opens_links = bool(document.settings.entry) and not document.settings.is_demo
         """False with `join` and in the demo, whose pages open no restored version or owner link."""
         self._deletions = Deletions(lambda: node.host.contents, earlier_versions.daily.keep)
+        self._refusals = Refusals(document, room)
         self._last_status: Status | None = None
         self._searching = Stopwatch()
         self._borrowed: BorrowedState | None = None
@@ -138,6 +142,9 @@ class Presenter:
             self.invitation.open()
             if self.rotation.notes.is_first:  # There is nothing to warn of, now or next time.
                 self.rotation.note(is_new=False)
+        if origin := announce_origin(self.store):
+            text = f"{origin_text(document, origin)}. This copy has its own link."
+            document.messages.show_briefly(text)
         document.show("bar", self._view)
         if document.app is None:
             noun = document.settings.noun
@@ -157,8 +164,12 @@ class Presenter:
     def on_leave(self) -> None:
         """The user has left the page, perhaps to send its address. It may never be polled again."""
         self.rotation.is_address_private = False
-        if self._watches_deletions and self.node.host.is_confirmed:
-            self._deletions.check(self.node.status())
+        if self._opens_links and self.node.host.is_confirmed:
+            status = self.node.status()
+            self._deletions.check(status)
+            # These may be applied at the next start, before the first sample.
+            if self.room.changes or status.applied_index < status.log.last_index:
+                self._deletions.foresee(self.room.salvage)
 
     # --- changes --------------------------------------------------------------------------------
 
@@ -236,17 +247,9 @@ class Presenter:
             document.redraw()
 
     def _poll_versions(self, status: Status) -> None:
-        if not self.node.host.is_confirmed:
-            return
-        if self._opens_links:
+        if self._opens_links and self.node.host.is_confirmed:
             self.earlier_versions.poll(lambda: self.node.host.contents, status)
-        if self._watches_deletions:
             self._deletions.poll(status)
-
-    @property
-    def _watches_deletions(self) -> bool:
-        """Others can join a kept cluster, and clear it, before this device hears of them."""
-        return self._opens_links and (self.rotation.notes.was_shared or self.handover is not None)
 
     def _keep_title(self) -> None:
         """Save the title of the page, if the app has changed it."""
@@ -314,6 +317,7 @@ class Presenter:
             is_borrowed=room.borrowed is not None,
             has_pending=any(change.error is None for change in room.changes),
             is_slow=room.pending.is_slow,
+            refusals=self._refusals.errors,
             is_outdated=bool(status.state.error or unreadable),
             lacks_release=bool(status.state.missing_release)
             or isinstance(unreadable, MissingRelease),
@@ -333,6 +337,9 @@ class Presenter:
             and room.app_uses_owners
             and room.ownership.should_keep_link,
             has_wrong_owner_link=room.ownership.has_wrong_link,
+            is_demoted=self._opens_links
+            and link.was_owner
+            and not (room.ownership.is_owner or link.notes.knows_demotion),
             is_kept=handover is not None,
             keeper_error=notice or "",
             is_gone=is_gone,
@@ -408,6 +415,8 @@ class Presenter:
             "dismiss-mismatch": self._dismiss_mismatch,
             "keep-owner-link": self._show_owner_link,
             "dismiss-owner-notice": self.room.ownership.dismiss_notice,
+            "dismiss-demotion": partial(self.rotation.note, knows_demotion=True),
+            "show-refused": self._refusals.show_next,
             "save-borrowed": self._save_file,
             "open-new-link": self.rotation.open,
             "add-left-behind": self._add_left_behind,

@@ -169,6 +169,23 @@ class Document:
                 "Nothing is lost."
             )
 
+    def reveal(self, selector: str, turn: int) -> bool:
+        """Scroll to one of the app's visible elements and focus it; return False if there is none.
+
+        :param turn: chooses among the matches, starting again after the last
+        """
+        matches = self._dom.querySelectorAll(selector)
+        visible = [element for element in matches if element.getClientRects().length]
+        if not visible:
+            return False
+        element = visible[turn % len(visible)]
+        # Not a control inside it, which a second Enter would press.
+        if not element.hasAttribute("tabindex"):
+            element.tabIndex = -1
+        element.focus()
+        element.scrollIntoView(self.js_object(block="center"))
+        return True
+
     def freeze(self) -> None:
         """Leave the app, the bar and the opening screen as they are: the member has stopped."""
         self.app = None
@@ -244,9 +261,9 @@ class Document:
         """Make a JavaScript object."""
         return self.window.JSON.parse(json.dumps(fields))
 
-    def time_text(self, seconds: float) -> str:
-        """Format a Unix time in the user's locale."""
-        style = self.js_object(dateStyle="medium", timeStyle="short")
+    def time_text(self, seconds: float, *, is_exact: bool = False) -> str:
+        """Format a Unix time in the user's locale, to the minute or else to the second."""
+        style = self.js_object(dateStyle="medium", timeStyle="medium" if is_exact else "short")
         return str(self.window.Date.new(seconds * 1000).toLocaleString([], style))
 
     def object_url(self, text: str, media_type: str) -> str:

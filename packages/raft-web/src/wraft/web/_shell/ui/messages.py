@@ -130,6 +130,7 @@ class Question(NamedTuple):
     cancel: str
     more: Sequence[str] = ()  # lines behind "More"; the title and `lines` have at most 50 words
     is_destructive: bool = False  # Confirming can lose something, so its button is red.
+    details: Callable[[], h.Child] = tuple  # a view that follows `lines`
 
 
 class ConfirmDialog:
@@ -179,11 +180,11 @@ class ConfirmDialog:
         cancel = partial(self._answer, confirmed=False)
         if self._open is None:
             return dialog("question", None, cancel)
-        title, lines, yes, no, more, is_destructive = self._open[0]
+        title, lines, yes, no, more, is_destructive, details = self._open[0]
         kind = "danger" if is_destructive else "primary"
         content = (
             h.h2(title, id="raft-question", data_testid="question-title"),
-            h.div(map(h.p, lines), more_view(*more), data_testid="question-text"),
+            h.div(map(h.p, lines), details(), more_view(*more), data_testid="question-text"),
             h.p(
                 button(yes, "confirm", partial(self._answer, confirmed=True), kind),
                 button(no, "cancel", cancel, "", autofocus=True),
@@ -191,6 +192,11 @@ class ConfirmDialog:
             ),
         )
         return dialog("question", content, cancel)
+
+
+def count_text(number: int, noun: str) -> str:
+    """Return "1 list" or "2 lists"."""
+    return f"{number} {noun}{'' if number == 1 else 's'}"
 
 
 def error_text(error: BaseException) -> str:

@@ -16,6 +16,11 @@ _CHANGES: Final = {
     Kind.KEPT: "It always works, because this site stores an encrypted copy.",
 }
 _ALONE: Final = "It starts from this device's copy. Anything newer stays on the others' devices."
+_DEMOTION: Final = "Your other devices become guests until they open the new owner link."
+_MORE: Final = (
+    "The owner link and the view-only link are replaced too, so other owners also become guests. "
+    "People keep what they have seen."
+)
 
 
 class NewLinkDialog:
@@ -65,13 +70,14 @@ class NewLinkDialog:
         make = partial(self._recover if is_alone else rotation.make, kind)
         cancel = "Close" if error or rotation.is_busy else "Keep this link"
         is_upgrade = kind is Kind.KEPT and self._current is Kind.DEVICES
+        send = "Send it to everybody who should stay: the old link shows nothing newer."
+        consequences = h.p("Send it to everybody." if is_alone else send), h.p(_DEMOTION)
         content = (
             h.h2("Make a new link?", id="raft-new-link"),
             h.p(purpose if kind is self._current else _CHANGES[kind]),
             is_alone and h.p(_ALONE, data_testid="without-the-others"),
-            not error
-            and h.p("Send it to everybody who should stay: the old link shows nothing newer."),
-            more_view("The view-only link is replaced, too. People keep what they have seen."),
+            not error and consequences,
+            more_view(_MORE),
             rotation.is_busy and h.p("Keep this page open.", class_="quiet"),
             line("new-link-error", error, "problem", "alert"),
             h.p(

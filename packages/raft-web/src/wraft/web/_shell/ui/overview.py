@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from contextlib import ExitStack
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
@@ -14,20 +15,23 @@ from wraft.transport.common import Durability, InvalidInvitationError, Kind
 from wraft.transport.common.cluster_key import durability_of, kind_of, parse_invitation
 from wraft.web import html as h
 from wraft.web._shell.model.earlier_versions import open_copy
-from wraft.web._shell.model.link_rotation import choose_kind, has_newer_link
+from wraft.web._shell.model.link_rotation import choose_kind, claimed_predecessors, has_newer_link
 from wraft.web._shell.model.ownership import Ownership
-from wraft.web._shell.page.urls import find_owner_secret, find_view_key, format_fragment
-from wraft.web._shell.storage.catalogue import StoredCluster, delete_cluster, stored_clusters
-from wraft.web._shell.storage.cluster_store import ClusterStore
-from wraft.web._shell.storage.data_file import MAX_FILE_BYTES, BadFile, kind_of_file
-from wraft.web._shell.storage.pending_changes import delete_pending_changes
-from wraft.web._shell.ui.messages import (
-    KIND_NAMES,
-    Question,
-    button,
-    choice,
-    error_text,
+from wraft.web._shell.page.urls import find_owner_secret, find_view_key, format_fragment, owner_link
+from wraft.web._shell.storage.catalogue import (
+    Origin,
+    StoredCluster,
+    delete_cluster,
+    note_origin,
+    origin_of,
+    stored_clusters,
+    with_old_links,
 )
+from wraft.web._shell.storage.cluster_store import MAX_TITLE, ClusterStore, bookmarks_of
+from wraft.web._shell.storage.data_file import MAX_FILE_BYTES, BadFile, kind_of_file
+from wraft.web._shell.storage.pending_changes import PendingChangeStore, delete_pending_changes
+from wraft.web._shell.ui.deletion import Candidate, deletion_question
+from wraft.web._shell.ui.messages import KIND_NAMES, button, choice, error_text
 
 if TYPE_CHECKING:
     from wraft.web._shell.ui.document import Document
@@ -44,6 +48,13 @@ _DURABILITIES: Final = {
         "Faster. If most devices crash together, the last seconds can be lost.",
     ),
 }
+
+
+def origin_text(document: Document, origin: Origin) -> str:
+    """Say what a cluster is a copy of, without a full stop."""
+    if origin.file:
+        return f"Opened from the file “{origin.file}”"
+    return f"Restored from the version of {document.time_text(origin.saved_at, is_exact=True)}"
 
 
 class Overview:
@@ -70,17 +81,30 @@ class Overview:
         self._entered = False
         self._stored: list[StoredCluster] = []
         self._old_links: list[StoredCluster] = []
+        self._pending: set[str] = set()
+        """The names of the clusters with changes that only this browser has."""
         self._durability = document.settings.durability
         self._invalid_links: list[str] = []
         """What the user has tried to open. The last one stays in the field."""
 
     async def show(self) -> None:
         """Show the overview, unless the user enters a cluster while the stored ones are read."""
-        self._stored = await self._clusters()
-        self._old_links = [cluster for cluster in self._stored if self._is_old_link(cluster)]
+        await self._load()
         if not self._entered:
             self._document.show("overview", self._view)
             self._document.show_screen("overview")
+
+    async def _load(self) -> None:
+        app = self._document.settings.name
+        self._stored = await stored_clusters(self._area, self._browser, app)
+        self._old_links = [cluster for cluster in self._stored if self._is_old_link(cluster)]
+        self._pending = set()
+        for bookmark in bookmarks_of(self._area, app).values():
+            store = self._store(bookmark.key)
+            queue = PendingChangeStore(store, self._document.window.sessionStorage, lambda _: None)
+            if queue.items() or store.submitted():
+                row = self._store(store.newest_key()) if bookmark.is_hidden else store
+                self._pending.add(row.name)
 
     def _is_old_link(self, cluster: StoredCluster) -> bool:
         if (bookmark := cluster.bookmark) is None:
@@ -90,8 +114,9 @@ class Overview:
     def _view(self) -> h.Child:
         noun = self._document.settings.noun
         rows = [self._row(cluster) for cluster in self._stored if cluster not in self._old_links]
+        has_pending = any(cluster.name in self._pending for cluster in self._old_links)
         old_links = bool(self._old_links) and h.details(
-            h.summary("Old links", data_testid="old-links"),
+            h.summary("Old links", has_pending and " · Changes wait here", data_testid="old-links"),
             h.ul(map(self._row, self._old_links), class_="rows"),
         )
         clear = button(f"Delete all {noun}s from this browser", "clear-storage", self._ask_to_clear)
@@ -129,7 +154,16 @@ class Overview:
         enter = partial(self._enter, bookmark.key, bootstrap=False)
         open_ = button("Open", "continue", enter, "", aria_label=f"Open {title}, {when}")
         actions = h.span(open_, delete, class_="actions")
-        return h.li(h.span(h.b(title), h.small(note)), actions, key=cluster.name)
+        origin = origin_of(self._store(bookmark.key))
+        where = "the new link" if cluster in self._old_links else "it"
+        pending = h.b("Changes wait here."), f" Open {where} to save them."
+        text = h.span(
+            h.b(title),
+            origin and h.small(origin_text(self._document, origin), data_testid="origin"),
+            h.small(note),
+            cluster.name in self._pending and h.small(pending, data_testid="has-pending"),
+        )
+        return h.li(text, actions, key=cluster.name)
 
     def _new_card(self, noun: str) -> h.Element:
         choose_file = h.with_event(lambda event: event.target.nextElementSibling.click())
@@ -227,6 +261,7 @@ class Overview:
                 f"({error_text(error)}). Nothing was changed."
             )
         else:
+            note_origin(self._store(key), Origin(file=str(file.name)[:MAX_TITLE]))
             self._enter(key, bootstrap=True)
 
     def _store(self, key: str) -> ClusterStore:
@@ -251,48 +286,70 @@ class Overview:
             self._enter(key, bootstrap=False)
 
     async def _ask_to_clear(self, name: str | None = None) -> None:
-        """Clear all stored clusters, or this one, if the user confirms it."""
-        stored = await self._clusters(name)
-        noun = self._document.settings.noun
-        number = f"1 {noun}" if len(stored) == 1 else f"{len(stored)} {noun}s"
-        if name is not None and stored:
-            number = f"“{self._title(stored[0])}”"
-        question = Question(
-            f"Delete {number} from this browser?",
-            (
-                "Other devices keep their copies, and their links still work.",
-                "Anything that no other device has is lost permanently.",
-            ),
-            confirm="Delete",
-            cancel="Keep everything",
-            is_destructive=True,
+        """Clear all stored clusters, or this one with its old links, if the user confirms it."""
+        await self._load()
+        groups = self._groups(name)
+        if not groups:  # Another tab has deleted it.
+            await self.show()
+            return
+        doomed = {name for group in groups.values() for name in group}
+        candidates = [self._candidate(cluster, group, doomed) for cluster, group in groups.items()]
+        self._document.dialog.ask(
+            deletion_question(self._document, candidates),
+            lambda: self._document.spawn(self._clear(groups.values())),
         )
-        self._document.dialog.ask(question, lambda: self._document.spawn(self._clear(name)))
 
-    async def _clear(self, name: str | None) -> None:
+    def _groups(self, name: str | None) -> dict[StoredCluster, list[str]]:
+        """Return this cluster or all, each with the names of everything that is deleted with it."""
+        app = self._document.settings.name
+        groups: dict[StoredCluster, list[str]] = {}
+        for cluster in self._stored:
+            is_included = any(cluster.name in group for group in groups.values())
+            if name in (None, cluster.name) and not is_included:
+                group = with_old_links(self._area, app, cluster.name)
+                groups = {
+                    other: names for other, names in groups.items() if other.name not in group
+                }
+                groups[cluster] = group
+        return groups
+
+    def _candidate(self, cluster: StoredCluster, group: list[str], doomed: set[str]) -> Candidate:
+        title = self._title(cluster)
+        if cluster.bookmark is None:
+            return Candidate(title, is_on_server=cluster.view_link is not None)
+        store = self._store(cluster.bookmark.key)
+        is_old_link = cluster in self._old_links
+        # A link that only another one claims to have replaced may still work.
+        secret = "" if cluster.bookmark.moved_to else Ownership(store).secret
+        return Candidate(
+            title,
+            is_on_server=store.kind is Kind.KEPT and not is_old_link,
+            is_old_link=is_old_link,
+            has_pending=not self._pending.isdisjoint(group),
+            owner_link=secret and owner_link(self._document.address, store.key, secret),
+            old_links=sum(old.name in group[:-1] for old in self._old_links),
+            leaves_copy=any(old.name not in doomed for old in claimed_predecessors(store)),
+        )
+
+    async def _clear(self, groups: Iterable[list[str]]) -> None:
         app = self._document.settings.name
         messages = self._document.messages
-        for stored in await self._clusters(name):
+        for group in groups:
             try:
-                lock = await lock_member(app, stored.name, stored.name)
+                with ExitStack() as locks:
+                    for name in group:  # All or nothing, or a copy would stay behind.
+                        locks.callback((await lock_member(app, name, name)).release)
+                    for name in group:
+                        await delete_cluster(self._area, self._browser, app, name)
+                        delete_pending_changes(self._document.window.sessionStorage, app, name)
             except StorageInUse:
                 messages.show(
                     f"One {self._document.settings.noun} was not deleted, because it is open in "
                     "another tab. Close that tab, then delete again."
                 )
-                continue
-            try:
-                await delete_cluster(self._area, self._browser, app, stored.name)
-                delete_pending_changes(self._document.window.sessionStorage, app, stored.name)
             except StorageError as error:
                 messages.show(f"{error_text(error)}.")
-            lock.release()
         await self.show()
-
-    async def _clusters(self, name: str | None = None) -> list[StoredCluster]:
-        """Return all stored clusters, or only this one."""
-        found = await stored_clusters(self._area, self._browser, self._document.settings.name)
-        return [cluster for cluster in found if name in (None, cluster.name)]
 
     def _title(self, cluster: StoredCluster) -> str:
         link = cluster.bookmark or cluster.view_link

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Final
 from wraft.core import STABLE, is_keeper
 from wraft.core.errors import Removed
 from wraft.core.unstable import Level
+from wraft.web._shell.ui.messages import count_text
 from wraft.web.app import Saving
 
 if TYPE_CHECKING:
@@ -77,8 +78,12 @@ def describe_saving(
     is_refused: bool = False,
     is_slow: bool = False,
     is_closed: bool = False,
+    unsaved: int = 0,
 ) -> Saving:
-    """Return the first message that applies. `screen.decide` derives the flags from its facts."""
+    """Return the first message that applies. `screen.decide` derives the flags from its facts.
+
+    :param unsaved: how many refused changes the app still keeps
+    """
     reach = _Reach(status)
     messages = chain(
         _halted(status, is_closed=is_closed, is_borrowed=is_borrowed, is_refused=is_refused),
@@ -86,7 +91,10 @@ def describe_saving(
         _impaired(status, reach, is_slow=is_slow),
         _saved(status, reach),
     )
-    return next(messages)
+    saving = next(messages)
+    if unsaved and not is_warning(saving):
+        return _Saved(Level.FRAGILE, saving.message, f"Except for {count_text(unsaved, 'change')}.")
+    return saving
 
 
 def is_warning(saving: Saving) -> bool:

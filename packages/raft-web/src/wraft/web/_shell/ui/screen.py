@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, Literal, NamedTuple
 
 from wraft.core import RaftError, Role, Status, is_keeper
-from wraft.core.errors import Diverged, Removed, Superseded
+from wraft.core.errors import Diverged, OutcomeUnknown, Removed, Superseded
 from wraft.core.unstable import Level, describe_difference
 from wraft.storage.localstorage import QUOTA as LOCAL_QUOTA
 from wraft.web._shell.model.earlier_versions import Reason, Version
@@ -41,6 +41,7 @@ class Facts(NamedTuple):
     is_borrowed: bool = False  # That data is another device's.
     has_pending: bool = False  # changes of this device
     is_slow: bool = False  # One of them has waited for a noticeable time.
+    refusals: Sequence[RaftError] = ()  # of the changes that the app keeps for the user to resolve
     is_outdated: bool = False  # This version of the page cannot read the newest data.
     lacks_release: bool = False
     update: Update = "checking"
@@ -68,6 +69,7 @@ class Facts(NamedTuple):
     is_owner: bool = False
     should_keep_owner_link: bool = False
     has_wrong_owner_link: bool = False
+    is_demoted: bool = False  # It was an owner under an earlier link, and the user does not know.
     is_changing_kind: bool = False
     has_left_behind: bool = False  # pending changes under another link
     has_old_version: bool = False  # of that link's journal, on which those changes may build
@@ -121,10 +123,12 @@ def decide(facts: Facts) -> Screen:
             is_refused=bool(facts.keeper_error),
             is_slow=facts.is_slow,
             is_closed=bool(facts.replacement),
+            unsaved=len(facts.refusals),
         )
     banners = [
         *_obstacles(facts, saving),
         *_saving_warning(facts, saving),
+        *_refusals(facts),
         *_delays(facts),
         *_reminders(facts),
         *_past_mismatch(facts),
@@ -273,6 +277,17 @@ def _saving_warning(facts: Facts, saving: Saving) -> Iterator[Banner]:
         yield Banner("saving-warning", saving.text, kind="halted" if is_halted else "transient")
 
 
+def _refusals(facts: Facts) -> Iterator[Banner]:
+    """Yield the way to refused changes, which the app may show far outside the screen."""
+    if not (count := len(facts.refusals)):
+        return
+    verb = "was not" if count == 1 else "were not"
+    if any(isinstance(error, OutcomeUnknown) for error in facts.refusals):
+        verb = "may not have been"
+    text = f"{count} of your changes {verb} saved."
+    yield Banner("refused", text, {"show-refused": "Show it" if count == 1 else "Show next"})
+
+
 def _delays(facts: Facts) -> Iterator[Banner]:
     """Yield what the page is waiting for, and how to stop waiting."""
     status = facts.status
@@ -388,6 +403,13 @@ def _owner_notices(facts: Facts) -> Iterator[Banner]:
     if facts.has_wrong_owner_link:
         text = "This owner link is incomplete or wrong, so you are a guest here."
         yield Banner("owner-notice", text, dismiss)
+    elif facts.is_demoted:
+        text = (
+            f"The new link has made this device a guest. To manage the {facts.noun} here again, "
+            "open the new owner link."
+        )
+        more = "It is in the menu of the device that made the new link."
+        yield Banner("demoted", text, {"dismiss-demotion": "Dismiss"}, "calm", more=more)
     elif facts.should_keep_owner_link:
         text = f"Keep your owner link, to manage this {facts.noun} from another device."
         yield Banner("owner-notice", text, {"keep-owner-link": "Show it…", **dismiss}, "calm")

@@ -1,8 +1,9 @@
 """The banner and the dialogs for versions set aside, daily versions and files."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import partial
+from itertools import starmap
 from typing import Any, Final
 
 from wraft.core import RaftError, StorageError
@@ -22,6 +23,10 @@ from wraft.web.app import FullRoom, MissingItems
 MAX_LISTED: Final = 5
 """How many items a question names."""
 
+_MAX_SUMMARISED: Final = 3
+_MAX_NAME: Final = 30
+"""How many items the summary of a version names, and how many characters of each."""
+
 
 def doubtful_file_question(noun: str) -> Question:
     """Return the warning before a state that may be wrong is saved as a file."""
@@ -32,20 +37,37 @@ def doubtful_file_question(noun: str) -> Question:
     return Question("Save a file that may be wrong?", lines, "Save it anyway", "Cancel")
 
 
+def _some_of(names: Sequence[str], limit: int) -> str:
+    more = f" and {len(names) - limit} more" if len(names) > limit else ""
+    return ", ".join(f"“{name}”" for name in names[:limit]) + more
+
+
+def _differences(missing: MissingItems, now: Any, old: Any) -> list[str]:
+    """Say how an earlier version differs from the current state. Raises what the app raises."""
+    lines = []
+    for label, items in ("Only in this version", missing(now, old)), ("Newer", missing(old, now)):
+        names = [f"{text[:_MAX_NAME]}…" if text[_MAX_NAME:] else text for text, _ in items]
+        if names:
+            lines.append(f"{label}: {_some_of(names, _MAX_SUMMARISED)}")
+    return lines or ["The same entries as now"]
+
+
 class VersionDialogs:
     """What the user can do with the copies of one cluster, even if its member cannot start."""
 
     def __init__(self, document: Document, earlier_versions: EarlierVersions) -> None:
         self._document = document
         self._earlier_versions = earlier_versions
-        self._listed: list[str] | None = None
-        """The daily versions in the dialog, while it is open."""
+        self._listed: dict[str, list[str]] | None = None
+        """The daily versions in the dialog with their summaries, while it is open."""
+        self._room: FullRoom[Any] | None = None
         self._add: Callable[[str], None] | None = None
         """Exists once a member runs whose app can compare two versions."""
         self._on_add: Callable[[], None]
 
     def attach(self, room: FullRoom[Any], on_add: Callable[[], None]) -> None:
         """Offer to add what is missing to this room, and call `on_add` if the user agrees."""
+        self._room = room
         self._on_add = on_add
         missing = self._earlier_versions.missing
         self._add = partial(self._ask_to_add, room=room, missing=missing) if missing else None
@@ -89,8 +111,19 @@ class VersionDialogs:
 
     def open_dialog(self) -> None:
         """List the daily versions."""
-        self._listed = self._earlier_versions.daily.items()
+        items = self._earlier_versions.daily.items()
+        self._listed = {item: self._summarise(item) for item in items}
         self.draw()
+
+    def _summarise(self, item: str) -> list[str]:
+        """Return the lines that tell a version from the others: its contents, or else its size."""
+        versions = self._earlier_versions
+        file = versions.daily.read(item)
+        if versions.missing and self._room is not None:
+            with suppress(Exception):  # The app's code may raise, and the version may be damaged.
+                now = self._room.optimistic_state
+                return _differences(versions.missing, now, versions.state_in(file))
+        return [f"{len(file.encode()):,} bytes"]
 
     def _close_dialog(self) -> None:
         self._listed = None
@@ -103,10 +136,10 @@ class VersionDialogs:
             h.h2("Earlier versions", id="raft-versions"),
             h.p(
                 f"This device keeps a version from each day you open this {noun}, and from before "
-                "others delete a lot. They stay a month, if there is space.",
+                "a lot is deleted. They stay a month, if there is space.",
                 not self._listed and " It has none at the moment.",
             ),
-            h.ul(map(self._row, self._listed), class_="rows"),
+            h.ul(starmap(self._row, self._listed.items()), class_="rows"),
             h.p(
                 button("Close", "close-versions", self._close_dialog, "", autofocus=True),
                 class_="buttons",
@@ -114,7 +147,7 @@ class VersionDialogs:
         )
         return dialog("versions", content, self._close_dialog)
 
-    def _row(self, item: str) -> h.Element:
+    def _row(self, item: str, summary: list[str]) -> h.Element:
         def choose(action: Callable[[str], None]) -> None:
             self._close_dialog()
             self.draw()  # first, because closing moves the focus
@@ -127,22 +160,23 @@ class VersionDialogs:
             button("Restore…", "restore-version", partial(choose, restore)),
             class_="actions",
         )
-        return h.li(h.b(self._document.time_text(saved_at(item))), actions, key=item)
+        when = self._document.time_text(saved_at(item), is_exact=True)
+        return h.li(h.span(h.b(when), map(h.small, summary)), actions, key=item)
 
     def _ask_to_restore(self, seconds: int, file: str) -> None:
         document = self._document
         noun = self._document.settings.noun
         lines = (
-            f"The version of {document.time_text(seconds)} gets its own link.",
+            f"The version of {document.time_text(seconds, is_exact=True)} gets its own link.",
             f"The current {noun} stays as it is, under “Your {noun}s”.",
             "Others see the restored one only if you invite them to it.",
         )
         question = Question(f"Restore it as a new {noun}?", lines, "Restore", "Cancel")
-        document.dialog.ask(question, lambda: document.spawn(self._restore(file)))
+        document.dialog.ask(question, lambda: document.spawn(self._restore(file, seconds)))
 
-    async def _restore(self, file: str) -> None:
+    async def _restore(self, file: str, seconds: int) -> None:
         try:
-            key = await self._earlier_versions.restore(file)
+            key = await self._earlier_versions.restore(file, seconds)
         except (BadFile, StorageError) as error:
             self._document.messages.show(f"This version was not restored: {error_text(error)}.")
         else:
@@ -169,10 +203,9 @@ class VersionDialogs:
 
         items = list(missing(room.optimistic_state, old))
         dialog = self._document.dialog
-        if names := [f"“{text}”" for text, command in items if command is not None]:
-            more = f" and {len(names) - MAX_LISTED} more" if len(names) > MAX_LISTED else ""
+        if names := [text for text, command in items if command is not None]:
             lines = [
-                f"Only the old version has {', '.join(names[:MAX_LISTED])}{more}.",
+                f"Only the old version has {_some_of(names, MAX_LISTED)}.",
                 "This includes what somebody has deleted since.",
                 "Everybody who has this link will see what you add.",
             ]
