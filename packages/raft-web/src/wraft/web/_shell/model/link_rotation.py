@@ -118,6 +118,11 @@ def has_newer_link(store: ClusterStore) -> bool:
     return any(secret in other.load(LINK_NOTES, _Notes).earlier for other in store.others())
 
 
+def was_shared(store: ClusterStore) -> bool:
+    """Whether another device has ever joined this cluster, as far as this one knows."""
+    return store.load(LINK_NOTES, _Notes).was_shared
+
+
 def claimed_predecessors(store: ClusterStore) -> list[ClusterStore]:
     """Return the clusters in this browser that this one claims to replace, perhaps falsely."""
     earlier = store.load(LINK_NOTES, _Notes).earlier
