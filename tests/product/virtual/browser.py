@@ -32,6 +32,12 @@ _FOOT = ("messages", "old-version", "bar")
 def _ignore(*_: object, **_options: object) -> None: ...
 
 
+_SOME_ROW = Js(
+    getClientRects=lambda: Js(length=1), hasAttribute=bool, focus=_ignore, scrollIntoView=_ignore
+)
+"""What the shell scrolls to. A virtual screen shows all rows anyway."""
+
+
 class _Region:
     """An element into which `view.mjs` would render."""
 
@@ -164,6 +170,7 @@ class _Page(AppProcess):
             hidden=False,
             getElementById=lambda _: self.regions["running"],
             querySelector=lambda selector: self.regions[selector.split('"')[1]],
+            querySelectorAll=lambda _: [_SOME_ROW],
             createElement=lambda _: self.saved,
             addEventListener=self.addEventListener,
         )
@@ -334,7 +341,7 @@ class VirtualDevice(Machine):
         return cast("str | None", self.pages[-1].saved.href)
 
     async def upload(self, text: str) -> None:
-        file = Js(size=len(text), text=lambda: asyncio.sleep(0, text))
+        file = Js(name="saved.json", size=len(text), text=lambda: asyncio.sleep(0, text))
         event = Js(target=Js(files=Js(item=lambda _: file)))
         self._fire(self.pages[-1].regions["overview"].file_input, "change", None, event)
 
