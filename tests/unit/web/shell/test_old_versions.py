@@ -232,7 +232,7 @@ async def test_no_snapshot_makes_a_saved_file_useless(
     await devices.close(leader)
     total = victim.app.member.state.total
     file = encode_file(victim.store.app, victim.session.node.host.contents)
-    await devices.open(victim, await victim.session.earlier_versions.restore(file))
+    await devices.open(victim, await victim.session.earlier_versions.restore(file, 1))
     await victim.until(lambda: victim.page.screen == "running")
     await victim.app.member.propose(Add(1))
     assert victim.app.member.state.total == total + 1

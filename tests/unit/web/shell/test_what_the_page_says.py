@@ -1,4 +1,4 @@
-"""The bar, the overview and the dialogs say what is saved, what is lost, and which list is which."""
+"""The page says what is saved, what a deletion loses, and which list is which."""
 
 from __future__ import annotations
 
@@ -116,6 +116,11 @@ async def test_only_a_list_that_no_server_has_is_said_to_be_lost(kind: Kind) -> 
 async def test_an_owner_is_warned_and_can_copy_the_owner_link(devices: Devices) -> None:
     ann = await devices.add(bootstrap=True)
     await devices.close(ann)
+    assert "owner" not in await ask_to_delete(ann), "no link would bring this list back"
+    await devices.reload(ann)
+    await devices.add()
+    await ann.until(lambda: ann.session.rotation.notes.was_shared)
+    await devices.close(ann)
     assert "You may be the last owner." in await ask_to_delete(ann)
     clipboard = ann.page.window.navigator.clipboard = AsyncMock()
     ann.page.click("copy-owner-link")
@@ -173,6 +178,7 @@ async def test_the_question_is_short_when_everything_applies(
     await Ownership(store).create()
     PendingChangeStore(store, browser.tab_area, lambda _: None)[1] = b"change"
     browser.store.save_bookmark()
+    monkeypatch.setattr(overview, "was_shared", lambda _: True)
     monkeypatch.setattr(overview, "claimed_predecessors", lambda _: [browser.store])
     assert "last owner" in await ask_to_delete(browser, button)  # The fake page counts the words.
 
@@ -248,8 +254,8 @@ async def test_earlier_versions_are_told_apart_by_their_contents(
     summaries = [str(line.children) for line in browser.page.tags("small")]
     assert len(set(summaries)) == 2
     if can_compare:
-        assert "Only in this version: “2”, “3”, “4” and 7 more" in summaries[0]
-        assert "Newer: “1”" in summaries[1]
+        assert "Missing now: “2”, “3”, “4” and 7 more" in summaries[0]
+        assert "Added since: “1”" in summaries[1]
 
 
 @pytest.mark.parametrize("is_hidden", [False, True])

@@ -25,7 +25,7 @@ class Candidate(NamedTuple):
     is_on_server: bool = False
     is_old_link: bool = False
     has_pending: bool = False
-    owner_link: str = ""  # if this device is an owner
+    owner_link: str = ""  # if this device is an owner, and the data continues elsewhere
     old_links: int = 0  # how many are deleted with it
     leaves_copy: bool = False  # under a link that this one only claims to replace
 

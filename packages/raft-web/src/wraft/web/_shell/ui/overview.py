@@ -15,7 +15,12 @@ from wraft.transport.common import Durability, InvalidInvitationError, Kind
 from wraft.transport.common.cluster_key import durability_of, kind_of, parse_invitation
 from wraft.web import html as h
 from wraft.web._shell.model.earlier_versions import open_copy
-from wraft.web._shell.model.link_rotation import choose_kind, claimed_predecessors, has_newer_link
+from wraft.web._shell.model.link_rotation import (
+    choose_kind,
+    claimed_predecessors,
+    has_newer_link,
+    was_shared,
+)
 from wraft.web._shell.model.ownership import Ownership
 from wraft.web._shell.page.urls import find_owner_secret, find_view_key, format_fragment, owner_link
 from wraft.web._shell.storage.catalogue import (
@@ -159,7 +164,8 @@ class Overview:
         pending = h.b("Changes wait here."), f" Open {where} to save them."
         text = h.span(
             h.b(title),
-            origin and h.small(origin_text(self._document, origin), data_testid="origin"),
+            origin is not None
+            and h.small(origin_text(self._document, origin), data_testid="origin"),
             h.small(note),
             cluster.name in self._pending and h.small(pending, data_testid="has-pending"),
         )
@@ -319,8 +325,9 @@ class Overview:
             return Candidate(title, is_on_server=cluster.view_link is not None)
         store = self._store(cluster.bookmark.key)
         is_old_link = cluster in self._old_links
-        # A link that only another one claims to have replaced may still work.
-        secret = "" if cluster.bookmark.moved_to else Ownership(store).secret
+        # An owner link must not pass for a backup of data that ends here.
+        lives_on = not cluster.bookmark.moved_to and (store.kind is Kind.KEPT or was_shared(store))
+        secret = Ownership(store).secret if lives_on else ""
         return Candidate(
             title,
             is_on_server=store.kind is Kind.KEPT and not is_old_link,

@@ -45,7 +45,7 @@ def _some_of(names: Sequence[str], limit: int) -> str:
 def _differences(missing: MissingItems, now: Any, old: Any) -> list[str]:
     """Say how an earlier version differs from the current state. Raises what the app raises."""
     lines = []
-    for label, items in ("Only in this version", missing(now, old)), ("Newer", missing(old, now)):
+    for label, items in ("Missing now", missing(now, old)), ("Added since", missing(old, now)):
         names = [f"{text[:_MAX_NAME]}…" if text[_MAX_NAME:] else text for text, _ in items]
         if names:
             lines.append(f"{label}: {_some_of(names, _MAX_SUMMARISED)}")
