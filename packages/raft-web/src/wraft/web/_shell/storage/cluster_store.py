@@ -223,8 +223,10 @@ class ClusterStore:
 
     def note_use(self, **changes: object) -> None:
         """Make this the `last_bookmark`, if the browser has space. Only the user may cause this."""
+        # The clock may have been set back since.
+        later = [other.used + 0.001 for other in bookmarks_of(self.area, self.app).values()]
         with suppress(StorageFull):
-            self.save_bookmark(**{"used": time.time(), **changes})
+            self.save_bookmark(**{"used": max([time.time(), *later]), **changes})
 
     def _write_bookmark(self, bookmark: Bookmark) -> None:
         if not self.save(_BOOKMARK, bookmark):
