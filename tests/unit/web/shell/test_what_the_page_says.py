@@ -270,3 +270,21 @@ async def test_the_apps_address_follows_the_user_back_to_an_earlier_tab(
     browser.page.window.document.hidden = is_hidden
     await browser.app.member.propose(Add(1))
     assert (last_key(browser) == devices.key) != is_hidden
+
+
+async def test_the_apps_address_follows_a_change_after_the_clock_was_set_back(
+    devices: Devices,
+) -> None:
+    browser = await devices.add(bootstrap=True)
+    browser.store.with_key(new_key()).note_use(used=2.0**33)
+    await browser.app.member.propose(Add(1))
+    assert last_key(browser) == devices.key
+
+
+@pytest.mark.parametrize("words, tabindex", [(10, None), (1000, 0)])
+async def test_only_a_long_message_takes_the_focus_for_scrolling(
+    words: int, tabindex: int | None
+) -> None:
+    page = Browser().page
+    page.messages.show("word " * words)
+    assert page.tags("span")[0].attributes.get("tabindex") == tabindex

@@ -17,6 +17,9 @@ MAX_MESSAGES: Final = 3
 BRIEF: Final = 8.0
 """Seconds for which good news is shown."""
 
+_LONG: Final = 250
+"""Characters from which a message scrolls. It then takes the focus, so that keys can scroll it."""
+
 KIND_NAMES: Final = {"devices": "Only on our devices", "kept": "Always available"}
 """What pages call each kind of cluster."""
 
@@ -109,7 +112,9 @@ class MessageBar:
     def view(self) -> h.Element:
         lines = [
             h.p(
-                h.span(message.line),
+                h.span(message.line, class_="long", tabindex=0)
+                if len(message.text) > _LONG
+                else h.span(message.line),
                 button("Dismiss", "dismiss", partial(self.dismiss, message.text)),
                 class_=message.kind,
                 key=message.text,

@@ -388,9 +388,9 @@ def _reminders(facts: Facts) -> Iterator[Banner]:
 
 
 def _wrong_clock(status: Status) -> Banner:
-    other, more = "another device's", "If they are right, the other device's clock is wrong."
+    other, more = "another device's", "If this clock is right, the other device's is wrong."
     if any(map(is_keeper, status.clock.differing)):
-        other, more = "the server's", "If they are right, tell the site's owner."
+        other, more = "the server's", "If this clock is right, tell the site's owner."
     difference = describe_difference(status.clock.ahead_by)
     text = f"This device's clock is {difference} {other}. Check its date and time."
     return Banner("wrong-clock", text, kind="calm", more=more)
