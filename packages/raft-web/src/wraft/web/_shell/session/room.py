@@ -346,6 +346,7 @@ class MemberRoom(BaseRoom):
     def _on_failure(self, error: RaftError) -> None:
         self.refresh()
         if any(change.error is error for change in self.changes):  # The app shows it.
+            self._document.redraw()  # The bar counts it.
             return
         if isinstance(error, Refused):
             self.show_refusal(str(error))
