@@ -17,6 +17,9 @@ MAX_MESSAGES: Final = 3
 BRIEF: Final = 8.0
 """Seconds for which good news is shown."""
 
+_LONG: Final = 250
+"""Characters from which a message scrolls. It then takes the focus, so that keys can scroll it."""
+
 KIND_NAMES: Final = {"devices": "Only on our devices", "kept": "Always available"}
 """What pages call each kind of cluster."""
 
@@ -109,7 +112,9 @@ class MessageBar:
     def view(self) -> h.Element:
         lines = [
             h.p(
-                h.span(message.line),
+                h.span(message.line, class_="long", tabindex=0)
+                if len(message.text) > _LONG
+                else h.span(message.line),
                 button("Dismiss", "dismiss", partial(self.dismiss, message.text)),
                 class_=message.kind,
                 key=message.text,
@@ -130,6 +135,7 @@ class Question(NamedTuple):
     cancel: str
     more: Sequence[str] = ()  # lines behind "More"; the title and `lines` have at most 50 words
     is_destructive: bool = False  # Confirming can lose something, so its button is red.
+    details: Callable[[], h.Child] = tuple  # a view that follows `lines`
 
 
 class ConfirmDialog:
@@ -179,11 +185,11 @@ class ConfirmDialog:
         cancel = partial(self._answer, confirmed=False)
         if self._open is None:
             return dialog("question", None, cancel)
-        title, lines, yes, no, more, is_destructive = self._open[0]
+        title, lines, yes, no, more, is_destructive, details = self._open[0]
         kind = "danger" if is_destructive else "primary"
         content = (
             h.h2(title, id="raft-question", data_testid="question-title"),
-            h.div(map(h.p, lines), more_view(*more), data_testid="question-text"),
+            h.div(map(h.p, lines), details(), more_view(*more), data_testid="question-text"),
             h.p(
                 button(yes, "confirm", partial(self._answer, confirmed=True), kind),
                 button(no, "cancel", cancel, "", autofocus=True),
@@ -191,6 +197,11 @@ class ConfirmDialog:
             ),
         )
         return dialog("question", content, cancel)
+
+
+def count_text(number: int, noun: str) -> str:
+    """Return "1 list" or "2 lists"."""
+    return f"{number} {noun}{'' if number == 1 else 's'}"
 
 
 def error_text(error: BaseException) -> str:
