@@ -13,7 +13,7 @@ from wraft.core._commands import Call, Outcome
 from wraft.core._config import Advice
 from wraft.core._driver.apply import apply_to_copy
 from wraft.core._driver.driver import Driver
-from wraft.core._driver.durable_queue import QueuedCommand
+from wraft.core._driver.durable_queue import OwnerCheck, QueuedCommand
 from wraft.core._journal.startup import prepare_bootstrap
 from wraft.core._replica import LocalReplica
 from wraft.core._state_machine import Contents, Timeline, Timer
@@ -62,6 +62,12 @@ class Host(Generic[S_co]):
     ) -> None:
         self.wall_clock = wall_clock
         """This member's own clock. Unlike `Node.now`, it can go backwards when corrected."""
+        self.is_owner: OwnerCheck | None = None
+        """If set before the node starts, this decides `Context.is_owner` for queued commands.
+
+        It is called with the cluster's metadata whenever commands are sent, and overrides what
+        `enqueue` has stored. A command may wait until the rights or the cluster have changed.
+        """
         self._started = started
         self._replica = replica
         self._has_queue = has_queue
@@ -210,6 +216,12 @@ class Host(Generic[S_co]):
         them. Set their `done` to receive their results.
         """
         return self._started().requests.queue.outstanding()
+
+    @property
+    def revision(self) -> object:
+        """An equal value means that nothing was applied, and that `queued` has at most grown."""
+        driver = self._started()
+        return driver.raft.applied_index, driver.requests.queue.revision
 
     def discard(self, item: QueuedCommand) -> None:
         """Remove a refused command from `queued`. Has no effect on a pending command."""

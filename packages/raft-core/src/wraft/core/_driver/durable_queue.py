@@ -26,7 +26,7 @@ many batches in flight, and gives up after a timeout.
 """
 
 import logging
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from math import inf
 from typing import Any, Final, TypeAlias
 
@@ -63,6 +63,9 @@ from wraft.core.interfaces import QueueStorage
 
 Done: TypeAlias = Callable[[Any], None]
 """Called once with the result or a `RaftError`. Its exceptions are logged."""
+
+OwnerCheck: TypeAlias = Callable[[Mapping[str, bytes]], bool]
+"""Tells from a cluster's metadata whether this member acts for an owner."""
 
 _log = logging.getLogger("wraft.core")
 
@@ -127,6 +130,7 @@ class DurableQueue(Timed):
     :param client: unique among all clients that ever existed
     :param first: the first sequence number; random, as in `Proposals`
     :param sender: the id of the member
+    :param is_owner: see `Host.is_owner`
     """
 
     def __init__(
@@ -139,6 +143,7 @@ class DurableQueue(Timed):
         client: str,
         first: RequestId,
         sender: str = "",
+        is_owner: OwnerCheck | None = None,
     ) -> None:
         self.clients = {client}
         """The clients of the stored commands, and that of this incarnation."""
@@ -153,6 +158,8 @@ class DurableQueue(Timed):
         self._config = config
         self._client = client
         self._sender = sender
+        self._is_owner = is_owner
+        self._endings = 0
         self._next_sequence = first
         self._next_key = 0
         self._proposed: Proposed | None = None
@@ -224,11 +231,19 @@ class DurableQueue(Timed):
 
     def outstanding(self) -> tuple[QueuedCommand, ...]:
         """Return the commands that the state lacks: those that are pending or were refused."""
+        if not self._included:
+            return tuple(self.commands.values())
         return tuple(item for key, item in self.commands.items() if key not in self._included)
+
+    @property
+    def revision(self) -> tuple[int, int]:
+        """While this stays the same, `outstanding` changes only by `add`."""
+        return self._endings, len(self._included)
 
     def discard(self, item: QueuedCommand) -> None:
         """Remove a refused command. A pending command is left in the queue."""
         if item.error is not None and self.commands.pop(item.key, None) is not None:
+            self._endings += 1
             self._delete(item)
 
     # --- to the log ----------------------------------------------------------------------------
@@ -248,6 +263,9 @@ class DurableQueue(Timed):
             if batch[0].record.proposed_at is None and not self._store_proposed_at(batch):
                 break
             commands = _session_commands(batch, self._sender)
+            if self._is_owner is not None:
+                is_owner = self._is_owner(raft.configuration.metadata_by_name)
+                commands = replace(commands, is_owner=is_owner)
             if self._own.converter.may_nest:
                 commands = replace(commands, limits_nesting=True)
             known = self._machine.sessions.find_outcomes(commands)
@@ -402,6 +420,7 @@ class DurableQueue(Timed):
         """Remove the applied commands, mark the refused ones, and then notify their callers."""
         results = []
         for item, outcome in ended:
+            self._endings += 1
             self._included.discard(item.key)
             self._found_at.pop(item.key, None)
             result, refusal = self._result_of(item, outcome)

@@ -53,6 +53,13 @@ class Ownership:
     def is_owner(self) -> bool:
         return bool(self.secret)
 
+    def is_owner_in(self, metadata: Mapping[str, bytes]) -> bool:
+        """Return what `is_owner` is after an `update` with this metadata."""
+        if (digest := metadata.get(OWNER_DIGEST)) is None:
+            return bool(self._notes.secret)
+        known = self._notes.secret, self._notes.claim
+        return any(secret and _digest_of(secret) == digest for secret in known)
+
     @property
     def should_keep_link(self) -> bool:
         """Whether the user has made this link, and has yet to read about its owner link."""
