@@ -147,6 +147,10 @@ class MemberRoom(BaseRoom):
         self._store = store
         self._keeps_refused = keeps_refused
         self._optimistic = OptimisticState()
+        self._state_changes = 0
+        """Grows whenever the state changes, which a repair does without applying anything."""
+        node.observe_state(self._on_state)
+        self._may_have_obsolete = True
         self._borrowed_copy: Any = None
         self._is_used = False
         self._has_asked_name = False
@@ -170,10 +174,14 @@ class MemberRoom(BaseRoom):
         self.submit_read = node.host.submit_read
         self.observe_events = node.observe_events
 
+    def _on_state(self) -> None:
+        self._state_changes += 1
+
     def borrow(self, contents: Contents) -> None:
         """Show another device's state. The app gets a copy, so that it cannot alter an export."""
         self._borrowed_copy = copy_contents(contents).state
         self.borrowed = contents
+        self._on_state()
         self.ownership.update(contents.metadata)
 
     @property
@@ -182,7 +190,16 @@ class MemberRoom(BaseRoom):
 
     @property
     def optimistic_state(self) -> Any:
-        return (self._with_changes(self.borrowed, self.changes, self._optimistic) or self).state
+        revision = (
+            self._node.host.revision,
+            self._state_changes,
+            self.borrowed is None,
+            self._held is None,
+            self.presence.people.me.id,
+            self.ownership.is_owner,
+        )
+        shown = self._with_changes(self.borrowed, self.changes, self._optimistic, revision)
+        return (shown or self).state
 
     def salvage(self) -> Contents:
         """Return everything that this device has: its whole log, and its pending changes."""
@@ -196,10 +213,9 @@ class MemberRoom(BaseRoom):
         base: Contents | None,
         changes: Sequence[QueuedCommand | _HeldCommand],
         optimistic: OptimisticState,
+        revision: object = None,
     ) -> Contents | None:
         """Return a copy of `base`, or else of the node's state; None if no change can be shown."""
-        if self.borrowed is not None:  # It may include those that this device has sent before.
-            changes = [change for change in changes if not change.was_proposed]
         if not changes:
             return None
         now = self._node.now()
@@ -208,6 +224,9 @@ class MemberRoom(BaseRoom):
             lambda: self._node.host.contents if base is None else copy_contents(base),
             changes,
             guess,
+            revision,
+            # A borrowed state may include those that this device has sent before.
+            lambda change: self.borrowed is None or not change.was_proposed,
         )
 
     @property
@@ -220,7 +239,11 @@ class MemberRoom(BaseRoom):
 
     @property
     def changes(self) -> Sequence[QueuedCommand | _HeldCommand]:
-        return self._as_changes(self._node.host.queued)
+        queued = self._node.host.queued
+        if self._may_have_obsolete:  # Only those from before the start can be.
+            self._may_have_obsolete = any(change.is_obsolete for change in queued)
+            return self._as_changes(queued)
+        return (*queued, *self._held) if self._held else queued
 
     def _as_changes(
         self, queued: Iterable[QueuedCommand]
