@@ -39,7 +39,8 @@ def from_snapshot(page: Page) -> bool:
 
 
 def stored(page: Page) -> Any:
-    """The origin's local storage without the person's name, and the names of its databases."""
+    """The origin's local storage and the names of its databases, without profile and redo log."""
     found = page.evaluate(STORED)
     found.pop("raft-person", None)
-    return found
+    found.pop("raft-web-redo", None)
+    return {name: text for name, text in found.items() if not name.startswith("raft-web-stamp:")}

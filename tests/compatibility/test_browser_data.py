@@ -30,6 +30,8 @@ from tests.waiting import eventually
 from todo.page import missing_items
 from todo.state import CHANGED, Changed, Todo, TodoState
 from wraft.core.memory import MemoryNetwork
+from wraft.storage import indexeddb
+from wraft.storage.indexeddb.unstable import BACKUP
 from wraft.transport.common import Kind
 from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.web._shell.model import identity, link_rotation, ownership
@@ -171,9 +173,25 @@ def test_the_old_link_keeps_its_own_secret_and_person() -> None:
 
 async def test_the_owners_secret_is_recovered_if_local_storage_was_lost() -> None:
     store = store_of("owner")
-    store.area.clear()
+    store.area.plain.clear()
     await store.recover()
     assert Ownership(store).secret == SECRET
+
+
+async def test_the_copy_of_an_earlier_version_moves_into_the_redo_log() -> None:
+    store = store_of("owner")
+    await store.recover()
+    assert not await indexeddb.find_member(store.browser, "todo", NAME, BACKUP)
+    store.area.plain.clear()
+    async with offline_page(store) as room:
+        assert (len(room.changes), room.ownership.secret) == (4, SECRET)
+
+
+async def test_a_redo_log_restores_what_a_killed_browser_has_lost() -> None:
+    store = store_of("killed")
+    await store.recover()
+    items = {key: text for key, text in store.area.plain.items.items() if "stamp" not in key}
+    assert items == {"raft-person": "Zoë", f"raft-web-queue/todo/{NAME}/2": "\x00tea\xff\ud83e"}
 
 
 @pytest.mark.parametrize(

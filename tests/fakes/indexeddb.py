@@ -275,7 +275,8 @@ def _size(data: Data) -> int:
 
 # --- transactions --------------------------------------------------------------------------------
 
-Data = dict[float, Any]
+Key = float | str
+Data = dict[Key, Any]
 """The values of an object store by key."""
 
 
@@ -430,7 +431,7 @@ class FakeObjectStore:
 
         return self._transaction.request(change, writes=True)
 
-    def put(self, value: Any, key: float) -> FakeRequest:
+    def put(self, value: Any, key: Key) -> FakeRequest:
         return self._transaction.request(lambda data: data.update({key: value}), writes=True)
 
     def delete(self, keys: FakeKeyRange) -> FakeRequest:
@@ -447,8 +448,13 @@ def fire(handler: Any, target: Any) -> None:
         handler(SimpleNamespace(target=target))
 
 
-def _keys(data: Data, keys: FakeKeyRange) -> list[float]:
-    return sorted(key for key in data if key in keys)
+def _keys(data: Data, keys: FakeKeyRange) -> list[Key]:
+    return sorted((key for key in data if key in keys), key=_rank)
+
+
+def _rank(key: Key) -> tuple[bool, Key]:
+    """Numbers come before strings."""
+    return isinstance(key, str), key
 
 
 # --- JavaScript objects as Pyodide shows them ----------------------------------------------------
@@ -519,18 +525,19 @@ class FakePromise:
 
 
 class FakeKeyRange:
-    """An `IDBKeyRange` of numbers."""
+    """An `IDBKeyRange` of numbers and strings."""
 
-    def __init__(self, lower: float, upper: float, *, is_open: bool = False) -> None:
+    def __init__(self, lower: Key, upper: Key, *, is_open: bool = False) -> None:
         self._lower, self._upper, self._open = lower, upper, is_open
 
     @staticmethod
-    def lowerBound(lower: float, is_open: bool = False) -> FakeKeyRange:
-        return FakeKeyRange(lower, float("inf"), is_open=is_open)
+    def lowerBound(lower: Key, is_open: bool = False) -> FakeKeyRange:
+        return FakeKeyRange(lower, "\uffff", is_open=is_open)
 
     @staticmethod
-    def bound(lower: float, upper: float) -> FakeKeyRange:
+    def bound(lower: Key, upper: Key) -> FakeKeyRange:
         return FakeKeyRange(lower, upper)
 
-    def __contains__(self, key: float) -> bool:
-        return self._lower <= key <= self._upper and not (self._open and key == self._lower)
+    def __contains__(self, key: Key) -> bool:
+        is_inside = _rank(self._lower) <= _rank(key) <= _rank(self._upper)
+        return is_inside and not (self._open and key == self._lower)

@@ -11,6 +11,7 @@ from tests.browser.browsers import TIMEOUT
 from tests.browser.cluster.conftest import Cluster
 from tests.browser.cluster.window import Window
 from tests.browser.killable import KillableBrowser
+from tests.waiting import wait_until
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -20,6 +21,15 @@ if TYPE_CHECKING:
 
     from tests.browser.site import Site
     from tools.harness.introducer import IntroducerProcess
+
+REDO_LOG = """async () => {
+    const result = (request) =>
+        new Promise((done) => (request.onsuccess = () => done(request.result)));
+    const database = await result(indexedDB.open("raft-web-redo"));
+    const values = await result(database.transaction("journal").objectStore("journal").getAll());
+    database.close();
+    return values.slice(1).map((value) => new TextDecoder().decode(value)).join();
+}"""
 
 
 @pytest.fixture
@@ -130,3 +140,26 @@ def test_in_mode_disk_a_killed_member_loses_no_acknowledged_write(
     # Compare the log: the list has only entries that the member knows to be committed.
     assert int(window.fact("last-log-index")) >= len(acknowledged)
     reconnect(cluster, acknowledged)
+
+
+def test_pending_changes_and_their_link_survive_a_killed_browser(
+    windows: list[Window], browser: KillableBrowser, introducer: IntroducerProcess
+) -> None:
+    window, *others = windows
+    cluster = Cluster(windows, introducer)
+    cluster.form("disk")
+    for other in others:
+        other.close()
+    titles = ["Milk", "Bread", "Tea", "Jam"]
+    for title in titles:
+        window.type(title)
+    expect(window.pending).to_have_count(len(titles))
+    wait_until(lambda: titles[-1] in window.page.evaluate(REDO_LOG), lambda: "the redo log")
+    browser.kill()
+    window.reopen(browser.launch(), "")
+    expect(window.pending).to_have_count(len(titles))
+    assert window.fragment == cluster.fragment
+    for other in others:
+        other.open(cluster.fragment)
+    for window in windows:
+        window.expect_titles(*titles)

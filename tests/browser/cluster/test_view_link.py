@@ -57,7 +57,9 @@ def test_a_neighbour_sees_the_list_live_and_its_last_state_without_the_server(
     )
     (copy,) = (key for key in stored[0] if key.startswith("raft-web-daily/"))
     (listed,) = (key for key in stored[0] if key.startswith("raft-web-viewed/"))  # with its title
-    del stored[0][copy], stored[0][listed]
+    stamps = [key for key in stored[0] if key.startswith("raft-web-stamp:")]
+    for key in copy, listed, *stamps:
+        del stored[0][key]
     assert [word for word in ("Bread", "Milk", "todo") if word in str(stored)] == []
 
 

@@ -136,7 +136,7 @@ def test_a_member_does_not_reconnect_after_the_sites_data_was_cleared(
     options = {"origin": site.origins[0], "storageTypes": "indexeddb"}
     page.context.new_cdp_session(page).send("Storage.clearDataForOrigin", options)
     expect(page.get_by_test_id("problem")).to_contain_text("the site's data was deleted")
-    assert page.evaluate("indexedDB.databases()") == []
+    assert "database" not in stored(page).values()
 
 
 def test_a_cluster_in_another_tab_is_not_cleared(running: Page, open_page: OpenPage) -> None:

@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from typing import Any, NamedTuple
 from unittest.mock import patch
 
-from tests.fakes.indexeddb import FakeIndexedDb, FakeJsError, StoredDatabase
+from tests.fakes.indexeddb import Data, FakeIndexedDb, FakeJsError, StoredDatabase
 from tests.fakes.localstorage import FakeArea
 from tests.unit.web.shell.browser import Browser, Devices
 
@@ -20,7 +20,7 @@ class Disk(NamedTuple):
     """What a killed browser finds at its next start."""
 
     items: dict[str, str]  # of local storage
-    databases: dict[str, tuple[str | None, dict[float, Any]]]
+    databases: dict[str, tuple[str | None, Data]]
 
 
 def disk_of(browser: Browser) -> Disk:

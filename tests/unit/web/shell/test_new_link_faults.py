@@ -23,10 +23,16 @@ from tests.unit.web.shell.versions import delete, is_old_version, offered, set_a
 from tests.waiting import eventually
 from wraft.core import Admin
 from wraft.core.errors import StateFailed, StorageFailed
-from wraft.storage.indexeddb.unstable import BACKUP
 from wraft.transport.common import Durability, new_key
 from wraft.web._shell.session import presenter
 from wraft.web._shell.storage.cluster_store import LINK_NOTES
+from wraft.web._shell.storage.durable_area import REDO_LOG, DurableArea
+
+
+@pytest.fixture
+def _only_flushes_are_logged(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let a killed browser forget that it has opened the new link, so that it moves again."""
+    monkeypatch.setattr(DurableArea, "note_change", lambda *_: None)
 
 
 async def follow_the_page(devices: Devices, browser: Browser, total: int) -> None:
@@ -92,6 +98,7 @@ async def test_a_new_link_that_was_shown_survives_a_killed_browser(
 
 
 @pytest.mark.parametrize("durability", Durability)
+@pytest.mark.usefixtures("_only_flushes_are_logged")
 async def test_a_repeated_move_does_not_overwrite_the_new_link(
     devices: Devices, durability: Durability
 ) -> None:
@@ -113,6 +120,7 @@ async def test_a_repeated_move_does_not_overwrite_the_new_link(
     await has_total(ann, 8)
 
 
+@pytest.mark.usefixtures("_only_flushes_are_logged")
 async def test_a_second_click_does_not_replace_the_key_of_the_new_link(devices: Devices) -> None:
     (ann,) = await meet(devices, 1)
     before = disk_of(ann)
@@ -229,6 +237,7 @@ async def test_changes_that_move_to_the_new_link_are_not_undone_by_its_recovery(
     await follow_the_page(devices, ann, 8)
 
 
+@pytest.mark.usefixtures("_only_flushes_are_logged")
 async def test_a_device_that_has_lost_its_own_closure_can_continue(devices: Devices) -> None:
     """The others say that the link was replaced, but only this device could have the new one."""
     devices.key = new_key(Durability.BROWSER)
@@ -237,8 +246,8 @@ async def test_a_device_that_has_lost_its_own_closure_can_continue(devices: Devi
         make_link(ann)
         await ann.until(devices.tasks[ann].done)
     await bob.shows("old-link", "Ask for it.")
-    (backup,) = (name for name in disks[0].databases if name.endswith(BACKUP))
-    flushed = next(disk for disk in disks if disk.databases[backup] != disks[0].databases[backup])
+    before = disks[0].databases[REDO_LOG]
+    flushed = next(disk for disk in disks if disk.databases[REDO_LOG] != before)
     await kill(devices, ann, flushed)
     await devices.reload(ann)
     await ann.until(lambda: bool(ann.app.member.status.recovery.log_summaries))

@@ -17,6 +17,7 @@ from wraft.transport.common import Durability, Kind, new_key
 from wraft.transport.common.cluster_key import durability_of, kind_of
 from wraft.web._shell.storage.cluster_store import ClusterStore
 from wraft.web._shell.storage.data_file import encode_file
+from wraft.web._shell.storage.durable_area import REDO_LOG, STAMP
 from wraft.web._shell.ui import overview
 from wraft.web._shell.ui.overview import Overview
 
@@ -152,7 +153,8 @@ async def test_stored_clusters_are_cleared_after_a_confirmation(opened: Opened) 
     await opened.click("clear-storage")
     opened.page.click("confirm")
     await opened.page.finish()
-    assert (opened.browser.area.items, opened.browser.databases.stored) == ({}, {})
+    assert all(key.startswith(STAMP) for key in opened.browser.area.items)
+    assert list(opened.browser.databases.stored) == [REDO_LOG]
     assert not opened.page.is_shown("clear-storage")
 
 
@@ -175,7 +177,7 @@ async def test_a_cluster_entered_during_the_clearing_stays_on_the_page(opened: O
     opened.page.click("confirm")
     opened.page.show_screen("running")
     await opened.click("start")
-    assert opened.browser.databases.stored == {}
+    assert set(opened.browser.databases.stored) <= {REDO_LOG}
     assert opened.page.screen == "running"
 
 

@@ -10,6 +10,7 @@ from wraft.testing.conformance._waiting import turns
 from wraft.transport.common import Durability, cluster_name, new_key
 from wraft.web._shell.storage.catalogue import StoredCluster, delete_cluster, stored_clusters
 from wraft.web._shell.storage.cluster_store import Bookmark, ClusterStore
+from wraft.web._shell.storage.durable_area import STAMP
 
 KEY = new_key(Durability.BROWSER)
 OTHER = new_key(Durability.DISK)
@@ -81,7 +82,6 @@ async def test_a_flush_restores_only_what_a_killed_browser_has_lost(storages: Br
     await asyncio.sleep(3600)
     await store.recover()
     assert store.find_bookmark() == Bookmark(KEY, 2.0)
-    assert not any(name.endswith("/backup") for name in storages.databases.stored)
 
 
 async def test_clusters_are_sorted_by_last_use_and_those_without_a_bookmark_are_last(
@@ -106,7 +106,8 @@ async def test_clearing_a_cluster_removes_nothing_else(storages: Browser) -> Non
     await storages.write("bench", KEY, used=1.0)
     storages.area.setItem(f"raft-web/todo/{first}/view", "{}")  # as last_view.js does
     await storages.clear(first)
-    assert not any(f"todo/{first}" in name for name in storages.area.items)
+    left = [name for name in storages.area.items if f"todo/{first}" in name]
+    assert left == [f"{STAMP}todo/{first}"]
     assert [cluster.name for cluster in await storages.clusters()] == [last]
     await storages.clear(last)
     assert await storages.clusters() == []

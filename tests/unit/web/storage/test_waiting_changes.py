@@ -27,7 +27,7 @@ async def test_changes_outlive_the_page_and_can_be_cleared() -> None:
     PendingChangeStore(store(area, "other"), FakeArea(), fragile.append)[1] = b"y"
     await delete_cluster(area, store(area).browser, "todo", store(area).name)
     assert not dict(again.items())
-    assert (area.length, fragile) == (1, [])
+    assert (sum("queue" in key for key in area.items), fragile) == (1, [])
 
 
 def test_changes_that_do_not_fit_outlive_a_reload_and_move_when_there_is_space() -> None:

@@ -191,6 +191,8 @@
   // the app for a key, and that tab takes the items.
   const submittedPlace = (key) => `raft-web-submitted/${name}/${key}/`;
   let submissions = 0;
+  // Python logs these items (session/runner.py), starting with those that it finds.
+  const makeDurable = (place) => Reflect.get(window, "onSubmittedItem")?.(place);
 
   function storeSubmitted(key, texts) {
     const order = `${Date.now()}-${String(submissions++).padStart(6, "0")}`;
@@ -198,6 +200,7 @@
     const item = [`${submittedPlace(key)}${order}-${Math.random()}`, JSON.stringify(texts)];
     try {
       localStorage.setItem(...item);
+      makeDurable(item[0]);
     } catch {
       sessionStorage.setItem(...item); // It has a quota of its own.
     }
@@ -210,7 +213,10 @@
         .map((place) => ({
           place,
           texts: JSON.parse(area[place]),
-          remove: () => area.removeItem(place),
+          remove() {
+            area.removeItem(place);
+            makeDurable(place);
+          },
         }));
     return [localStorage, sessionStorage]
       .flatMap(read)

@@ -97,7 +97,7 @@ JOURNAL = "journal"
 SYNCED = "vital"
 """The purpose of a database that holds only the newest synced record."""
 BACKUP = "backup"
-"""The purpose of a database that holds a copy of items of localStorage."""
+"""The purpose of a database in which earlier versions kept a copy of items of localStorage."""
 PURPOSES = (JOURNAL, SYNCED, BACKUP)
 
 _APP = re.compile(r"[a-z0-9][a-z0-9_-]{0,31}")

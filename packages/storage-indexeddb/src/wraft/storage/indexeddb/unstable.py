@@ -12,4 +12,5 @@ from wraft.storage.indexeddb._journal import (
     only_member,
     synced_name,
 )
+from wraft.storage.indexeddb._shared_store import SharedStore, Update
 from wraft.storage.indexeddb._storage import SyncedRecordStore

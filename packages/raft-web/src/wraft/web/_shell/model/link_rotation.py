@@ -151,6 +151,7 @@ class LinkRotation:
         if self.notes.adopted_by:
             self.note(adopted_by=set())
         self._tasks: dict[str, asyncio.Task[None]] = {}
+        self._is_closed = False
         self._moved_to = store.moved_to
         self._earlier = b""
         self._next_attempt = 0.0
@@ -171,12 +172,13 @@ class LinkRotation:
 
     def close(self) -> None:
         """Call this when the member stops."""
+        self._is_closed = True
         for task in self._tasks.values():
             task.cancel()
 
     def _start(self, name: str, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
-        """Run `work`, unless it is already running."""
-        if not self._is_running(name):
+        """Run `work`, unless it runs already. A stopped member's buttons may still be shown."""
+        if not (self._is_closed or self._is_running(name)):
             self._tasks[name] = self._scheduler.spawn(work())
 
     def _is_running(self, name: str) -> bool:

@@ -5,7 +5,8 @@ from __future__ import annotations
 import asyncio
 import re
 import secrets
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import contextmanager
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
@@ -92,8 +93,28 @@ class MemberRunner:
         :param entered: called when the member has started
         :returns: whether to restart a member immediately, with `ClusterStore.newest_key`
         """
+        await self.store.recover()
+        with self._logging_submitted():
+            restarts = await self._run(bootstrap=bootstrap, entered=entered)
+        await self.store.area.sync()  # The page may reload now.
+        return restarts
+
+    @contextmanager
+    def _logging_submitted(self) -> Iterator[None]:
+        """Log the forms that `last_view.js` stores, and their removal once they are changes."""
         store = self.store
-        await store.recover()
+        window = self._document.window
+        for item in store.submitted():
+            store.area.note_change(item)
+        window.onSubmittedItem = listener = store.browser.proxy(store.area.note_change)
+        try:
+            yield
+        finally:
+            window.onSubmittedItem = None
+            listener.destroy()
+
+    async def _run(self, *, bootstrap: bool, entered: Callable[[], None]) -> bool:
+        store = self.store
         self._version_dialogs.draw()  # also if the member cannot start
         member = identify_member(self._document.window, await store.find_member())
         presenter = await self._assemble(member, bootstrap=bootstrap)
@@ -144,6 +165,8 @@ class MemberRunner:
         if isinstance(storage, LocalStorage):
             self._on_close.append(storage.stop)  # last, so that its mark is behind all records
         state = page.make_state()
+        queue = PendingChangeStore(store, document.window.sessionStorage, self._on_fragile_changes)
+        queue.log_all()
         node: Node[Any] = Node(
             state,
             node_id=member,
@@ -163,15 +186,14 @@ class MemberRunner:
                 **(_DRAFT_SETTINGS if releases_of(type(state)).is_draft else {}),
             ),
             bootstrap=bootstrap,
-            queue=PendingChangeStore(
-                store, document.window.sessionStorage, self._on_fragile_changes
-            ),
+            queue=queue,
             keep_corrupt=lambda _: self._earlier_versions.keep_corrupt(node.host.contents),
             snapshot_on_exit=False,  # A page gets no time for it.
             environment=Environment(
                 checks=page.options.checks, advice=Advice(closed="it continues under a new link")
             ),
         )
+        node.host.is_owner = identity.ownership.is_owner_in
         internals = Internals(
             node,
             transport=transport,

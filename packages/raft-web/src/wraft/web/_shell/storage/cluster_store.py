@@ -6,6 +6,7 @@
 | browser | local storage | IndexedDB, `.../vital` |
 
 The cluster key says which mode the cluster has. `docs/explanation/durability.md` explains them.
+All other items are in local storage, and `durable_area` makes them as durable as a journal on disk.
 
 Everything is stored under the cluster name, a hash of the key. Reopening a cluster requires the key
 itself, so the page stores a bookmark. Anyone who can read that can also read the journal.
@@ -13,7 +14,6 @@ itself, so the page stores a bookmark. Anyone who can read that can also read th
 
 from __future__ import annotations
 
-import asyncio
 import time
 from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager, suppress
@@ -35,6 +35,13 @@ from wraft.storage.indexeddb.unstable import BACKUP, JOURNAL, SYNCED, journal_pr
 from wraft.storage.localstorage import Area, LocalStorage, find_member, keys_under
 from wraft.transport.common import Durability, JsonDecoder, cluster_name
 from wraft.transport.common.cluster_key import durability_of, kind_of
+from wraft.web._shell.storage.durable_area import (
+    SHARED,
+    DurableArea,
+    keys_of,
+    put_item,
+    write_items,
+)
 
 T = TypeVar("T")
 
@@ -65,10 +72,7 @@ DAILY_VERSIONS: Final = "raft-web-daily/{app}/{name}/"
 _SUBMITTED: Final = "raft-web-submitted/{app}/"
 """Followed by a cluster key: a form that `_static/last_view.js` has yet to pass to the app."""
 _FLUSHED: Final = "raft-web-flushed/{app}/{name}"
-"""The Unix time of the last `ClusterStore.flush`. It grows even if the clock is set back."""
-
-_BACKUP_LIFETIME: Final = 600.0
-"""Seconds. Far longer than a browser takes to write local storage to disk."""
+"""The Unix time of the last backup that an earlier version has made (`_import_backup`)."""
 
 MAX_NAMES: Final = 50
 """How many names are remembered. The most recently seen are kept."""
@@ -137,9 +141,9 @@ class ClusterStore:
         self.kind = kind_of(key)
         self.name = cluster_name(key)
         self.app = app
-        self.area = area
+        self.area = area if isinstance(area, DurableArea) else DurableArea(area, browser)
         self.browser = browser
-        self._flushing = asyncio.Lock()
+        self._scope = f"{app}/{self.name}"
 
     async def find_member(self) -> str | None:
         """Return the id of the member that has its journal here, or None if there is none.
@@ -164,7 +168,7 @@ class ClusterStore:
         names = (self.app, self.name, member)
         if self.durability is Durability.DISK:
             return IndexedDbStorage(browser, indexeddb.journal_name(*names), on_lost=on_lost)
-        return LocalStorage(self.area, browser, *names, on_lost=on_lost)
+        return LocalStorage(self.area.plain, browser, *names, on_lost=on_lost)
 
     async def salvage(self, empty: Any, unless_closed_by: str | None) -> Contents | None:
         """Replay the journal offline. Return None if there is none, or if that member closed it.
@@ -254,21 +258,14 @@ class ClusterStore:
     # --- a killed browser -----------------------------------------------------------------------
 
     async def flush(self) -> None:
-        """Make this cluster's items in local storage durable, before an irreversible step.
+        """Wait until all that local storage has of this cluster is on disk, even its journal.
 
-        A killed browser loses the last seconds of local storage, which has no fsync, so this copies
-        the items to IndexedDB. Errors are ignored, because the step may be what frees space.
+        Call it before an irreversible step. Errors are ignored, because the step may free space.
         """
-        with suppress(StorageError):
-            async with self._flushing, self._backup() as (backup, _):
-                now = max(time.time(), self.load(_FLUSHED, float) + 1)
-                keys = keys_of(self.area, self.app, self.name)
-                items = {key: self.area.getItem(key).encode(errors="surrogatepass") for key in keys}
-                if self.save(_FLUSHED, now):
-                    backup.checkpoint(msgspec.json.encode((now, items)), lambda _: None)
+        await self.area.sync_all(self._scope)
 
     async def recover(self) -> None:
-        """Return to the last `flush`, if local storage has fallen behind it.
+        """Restore what a killed browser has lost of this cluster, and of the user's profile.
 
         Call it before reading the journal.
 
@@ -277,28 +274,26 @@ class ClusterStore:
         # A name has only 64 bits, so a stranger could compute a key with the name of another.
         if (known := self.find_bookmark()) and known.key != self.key:
             raise StorageError("This link clashes with another one in this browser: get a new link")
-        if not await indexeddb.find_member(self.browser, self.app, self.name, BACKUP):
-            return
-        async with self._backup() as (_, stored):
-            flushed, raw = JsonDecoder(tuple[float, dict[str, bytes]]).decode(stored or "[0, {}]")
-        if self.load(_FLUSHED, float) < flushed:
-            items = {key: value.decode(errors="surrogatepass") for key, value in raw.items()}
-            for key in set(keys_of(self.area, self.app, self.name)) - items.keys():
-                self.area.removeItem(key)
-            fits = all(put_item(self.area, *item) for item in items.items())
-            if not (fits and self.save(_FLUSHED, max(time.time(), flushed))):
-                raise StorageFull("this browser has no space to restore its data")
-        elif time.time() > self.load(_FLUSHED, float) + _BACKUP_LIFETIME:
-            await indexeddb.clear(self.browser, self.app, self.name, BACKUP)
+        await self.area.restore(self._scope, SHARED)
+        if await indexeddb.find_member(self.browser, self.app, self.name, BACKUP):
+            await self._import_backup()
 
-    @asynccontextmanager
-    async def _backup(self) -> AsyncIterator[tuple[IndexedDbStorage, bytes | None]]:
+    async def _import_backup(self) -> None:
+        """Replace the database in which earlier versions kept a copy of the cluster's items."""
         name = journal_prefix(self.app, self.name, self.name) + BACKUP
         storage = IndexedDbStorage(self.browser, name, purpose=BACKUP)
         try:
-            yield storage, (await storage.load()).checkpoint
+            stored = (await storage.load()).checkpoint
         finally:
-            await storage.close()  # This waits for the disk.
+            await storage.close()
+        flushed, items = JsonDecoder(tuple[float, dict[str, bytes]]).decode(stored or "[0, {}]")
+        if self.load(_FLUSHED, float) < flushed:
+            mark = self.item_key(_FLUSHED)
+            others = dict.fromkeys(keys_of(self.area, self.app, self.name))
+            write_items(self.area, {**others, **items, mark: None})
+            write_items(self.area, {mark: str(flushed).encode()})
+        if await self.area.sync_all(self._scope):
+            await indexeddb.clear(self.browser, self.app, self.name, BACKUP)
 
     # --- new links ------------------------------------------------------------------------------
 
@@ -363,15 +358,6 @@ Evict = Callable[[ClusterStore], AbstractAsyncContextManager[None]]
 """Stops a cluster's member in another tab and holds its lock, or raises `StorageInUse`."""
 
 
-def put_item(area: Area, key: str, text: str) -> bool:
-    """Store an item; return False if the browser refuses."""
-    try:
-        area.setItem(key, text)
-    except Exception:  # noqa: BLE001  JsException exists only inside Pyodide
-        return False
-    return True
-
-
 class MemberNames:
     """Remembers whose device each member is, even while it is away."""
 
@@ -404,10 +390,6 @@ def submitted_forms(area: Area, app: str) -> dict[str, str]:
     """Return cluster keys by item. A cluster that is about to be created has no key."""
     items = keys_under(area, _SUBMITTED.format(app=app))
     return {item: key for item in items if (key := item.split("/")[2])}
-
-
-def keys_of(area: Area, app: str, name: str) -> list[str]:
-    return [key for key in keys_under(area, "raft") if key.split("/")[1:3] == [app, name]]
 
 
 def bookmarks_of(area: Area, app: str) -> dict[str, Bookmark]:

@@ -7,17 +7,15 @@ from contextlib import suppress
 from typing import Final
 
 from wraft.storage.localstorage import Area, keys_under
-from wraft.web._shell.storage.cluster_store import (
-    ClusterStore,
-    put_item,
-)
+from wraft.web._shell.storage.cluster_store import ClusterStore
+from wraft.web._shell.storage.durable_area import put_item
 
 _QUEUE: Final = "raft-web-queue/{app}/{name}/"
 """Followed by a number: an item of the `PendingChangeStore`."""
 
 
 class PendingChangeStore:
-    """The node's `QueueStorage`: pending changes, kept in local storage.
+    """The node's `QueueStorage`: pending changes, kept in a `DurableArea`.
 
     They belong to the cluster rather than the member. If the member is removed and the window
     rejoins, the new member sends them.
@@ -48,6 +46,11 @@ class PendingChangeStore:
             self._tab_area.removeItem(f"{self._prefix}{number}")
             self[number + shift] = found[number + shift] = record
         return found.items()
+
+    def log_all(self) -> None:
+        """Make the changes durable that an earlier version or a closing page has stored."""
+        for key in keys_under(self._area, self._prefix):
+            self._area.note_change(key)
 
     def move_to(self, other: PendingChangeStore) -> None:
         """Append all changes to those of another cluster, as far as they fit. Idempotent."""
