@@ -16,9 +16,9 @@ from wraft.web._shell.storage.cluster_store import (
     Bookmark,
     ViewLink,
     bookmarks_of,
-    keys_of,
     submitted_forms,
 )
+from wraft.web._shell.storage.durable_area import DurableArea, keys_of
 
 
 class StoredCluster(NamedTuple):
@@ -71,3 +71,4 @@ async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> N
     ]
     for item in *submitted, *keys_of(area, app, name):
         area.removeItem(item)
+    await DurableArea(area, browser).forget(f"{app}/{name}")
