@@ -33,6 +33,7 @@ from wraft.web._shell.page.urls import (
 )
 from wraft.web._shell.runtime.pyodide_event_loop import install
 from wraft.web._shell.storage.catalogue import delete_cluster, last_bookmark
+from wraft.web._shell.storage.durable_area import DurableArea
 from wraft.web._shell.ui.document import Document
 from wraft.web._shell.ui.errors import STOPPED, error_screen, moved_screen
 from wraft.web._shell.ui.overview import Overview
@@ -75,6 +76,7 @@ class AppHost:
         self._document.spawn(self._begin())
 
     async def _begin(self) -> None:
+        await DurableArea(local_area(), this_browser()).restore_all()
         if self._settings.parent_page and _is_framed():
             instruction = await ParentPage(self._document, self._tab).connect()
             fragment = str(location.hash)

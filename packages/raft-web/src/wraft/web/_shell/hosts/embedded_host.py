@@ -117,6 +117,7 @@ class EmbeddedHost:
         tab.listeners.add(window, "pageshow", self._on_page_show)
         tab.open(on_poll=self._poll)
         try:
+            await tab.store(self.key).area.restore_all()
             ending = await run(*self._destination(), bootstrap=create, take_over=take_over)
             while ending is Ending.RESTART and not self._closing:
                 tab.other_tabs.close()

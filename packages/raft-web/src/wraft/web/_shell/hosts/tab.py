@@ -27,6 +27,7 @@ from wraft.web._shell.session.runner import MemberRunner
 from wraft.web._shell.session.viewer_session import ViewerSession
 from wraft.web._shell.storage.catalogue import last_bookmark
 from wraft.web._shell.storage.cluster_store import Bookmark, ClusterStore
+from wraft.web._shell.storage.durable_area import DurableArea
 from wraft.web._shell.ui.document import Document
 from wraft.web.app import Page
 
@@ -156,7 +157,9 @@ class Tab:
     async def view(self, page: Page, key: ViewKey, route: str) -> None:
         """Show the data of a view-only link until the page is closed."""
         keepers = introducer_urls(self._document.settings.keepers, self._document.address)
-        self.viewer = ViewerSession(self._document, page, key, route, local_area)
+        self.viewer = ViewerSession(
+            self._document, page, key, route, lambda: DurableArea(local_area(), this_browser())
+        )
         await self.viewer.run(keepers, BrowserPlatform(), self._token())
 
     def store(self, key: str) -> ClusterStore:
