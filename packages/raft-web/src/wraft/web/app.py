@@ -94,7 +94,8 @@ class Room(Protocol[T_co]):
         This is a prediction: other people's commands may be committed first, and `context.now` is
         an estimate. Timers do not run, and commands that raise or use `context.random` are
         skipped. A command with `optimistic=False` is skipped together with all later changes.
-        If nothing is pending, this is `state` itself.
+        If nothing is pending, this is `state` itself. Like that, it may be updated in place
+        between two handlers.
         """
 
     @property
