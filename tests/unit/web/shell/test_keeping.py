@@ -29,6 +29,7 @@ from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.web._shell.model import link_rotation, lost_majority
 from wraft.web._shell.model.link_rotation import choose_kind
 from wraft.web._shell.storage.catalogue import delete_cluster
+from wraft.web._shell.storage.durable_area import STAMP
 
 pytestmark = pytest.mark.real_clock
 
@@ -181,7 +182,7 @@ async def test_a_change_of_kind_replaces_the_list_until_somebody_else_has_joined
 
     await devices.close(ann)
     await delete_cluster(ann.area, ann.store.browser, "counter", ann.store.name)
-    assert list(ann.area.items) == ["raft-person"]
+    assert [key for key in ann.area.items if not key.startswith(STAMP)] == ["raft-person"]
     assert await listed(ann) == []
 
 

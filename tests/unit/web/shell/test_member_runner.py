@@ -158,6 +158,7 @@ async def test_deleted_storage_stops_the_member(window: Browser, during_a_write:
         window.app.member.propose(Add(1))
         await window.until(lambda: len(transactions) > 0)
     window.databases.evict(name)
+    window.databases.release()
     await window.shows("problem", "the site's data was deleted")
     assert window.app.member.status.error is not None
 

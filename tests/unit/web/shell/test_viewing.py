@@ -17,6 +17,7 @@ from wraft.transport.common import ViewKey
 from wraft.transport.keeper import SourceStatus
 from wraft.transport.keeper.native import NativePlatform
 from wraft.web._shell.session import viewer_session
+from wraft.web._shell.storage.durable_area import STAMP
 from wraft.web._shell.ui import overview
 
 
@@ -167,4 +168,4 @@ async def test_the_overview_opens_and_deletes_a_viewed_list(
     for name in "delete", "confirm":
         page.click(name)
         await page.finish()
-    assert screen.browser.area.items == {}
+    assert all(key.startswith(STAMP) for key in screen.browser.area.items)
