@@ -17,9 +17,9 @@ from wraft.web._shell.storage.cluster_store import (
     ClusterStore,
     ViewLink,
     bookmarks_of,
-    keys_of,
     submitted_forms,
 )
+from wraft.web._shell.storage.durable_area import DurableArea, keys_of
 
 _ORIGIN: Final = "raft-web-origin/{app}/{name}"
 """An `Origin` as JSON."""
@@ -116,3 +116,4 @@ async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> N
     ]
     for item in *submitted, *keys_of(area, app, name):
         area.removeItem(item)
+    await DurableArea(area, browser).forget(f"{app}/{name}")
