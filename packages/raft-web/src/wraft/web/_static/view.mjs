@@ -246,8 +246,8 @@ function outline(node) {
 }
 
 // When rows move, a click may land on another row than the one that the user aimed at.
-// If the user's own click removed a row, that is the second half of a double click. Not every
-// browser counts taps in `detail`, so those are timed here.
+// If the user's own click removed a row, or moved or replaced its button or link, that is the second
+// half of a double click. Not every browser counts taps in `detail`, so those are timed here.
 const DOUBLE_TAP = { milliseconds: 400, pixels: 24 };
 // If a row could not be kept in place, it is a click too soon for the user to have reacted.
 const REACTION_TIME = 600; // milliseconds
@@ -265,7 +265,7 @@ const rowAt = (rows, { x, y }) =>
 // Ignores such clicks. Returns a function to call after a change that the user did not cause,
 // with the rows as they were measured before it.
 function ignoreStrayClicks(root) {
-  let lastClick, mouse, isTouch;
+  let lastClick, wasRepeated, mouse, isTouch;
   let shifts = []; // where the rows and the mouse were before each drawing that moved rows
   let shiftsAtPress = [];
   const recentShifts = () => shifts.filter(({ time }) => performance.now() - time < REACTION_TIME);
@@ -273,8 +273,10 @@ function ignoreStrayClicks(root) {
 
   function isRepeated({ target, detail, timeStamp, x, y }) {
     const first = lastClick;
-    lastClick = { row: target.closest("li, tr"), timeStamp, x, y };
-    if (!first?.row || first.row.isConnected) return false;
+    const control = target.closest("a, button");
+    lastClick = { row: target.closest("li, tr"), control, timeStamp, x, y };
+    const isRowGone = first?.row && !first.row.isConnected;
+    if (!isRowGone && (!first?.control || first.control === control)) return false;
     const isSoon = timeStamp - first.timeStamp < DOUBLE_TAP.milliseconds;
     return detail > 1 || (isTouch && isSoon && isNear(lastClick, first));
   }
@@ -286,7 +288,8 @@ function ignoreStrayClicks(root) {
       .some(({ rows }) => rowAt(rows, event) !== rowAt(measureRows(root), event));
 
   function check(event) {
-    const isStray = (event.type === "click" && isRepeated(event)) || missesRow(event);
+    if (event.type === "click") wasRepeated = isRepeated(event); // also holds for its "dblclick"
+    const isStray = wasRepeated || missesRow(event);
     if (!isStray || !event.detail) return; // The keyboard's clicks have no `detail`.
     event.preventDefault();
     event.stopPropagation();
