@@ -282,6 +282,9 @@ class Person:
 
     async def _answer(self, page: Element, button: Element) -> None:
         """Press a button. "Keep mine" deliberately replaces the text that is quoted next to it."""
+        for row in rows_of(page):
+            if button.text == "Delete anyway" and row.element.find(".retry") is button:
+                self._oracle.on_removed(row.text)
         for note in page.all(".note"):
             if button.text == "Keep mine" and note.find(".retry") is button:
                 for theirs in re.findall(r"item\d+", note.text):
