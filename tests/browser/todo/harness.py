@@ -19,6 +19,7 @@ import msgspec
 from js import document, history, location, window
 from pyodide.ffi import create_proxy, to_js
 
+from todo import actions
 from todo.page import app
 from todo.state import TodoState
 from wraft.core import Context, OutcomeUnknown, RaftError, Refused
@@ -132,6 +133,10 @@ class Harness:
             self.member.commit(msgspec.convert(command, COMMAND))
         self.refresh()
 
+    def expire_soon(self) -> None:
+        """Shorten the offer to undo, for as long as this page is open."""
+        actions.UNDO_FOR = 2
+
     def hold(self) -> None:
         """Let changes wait from now on."""
         self.member.holding = True
@@ -162,7 +167,7 @@ def start() -> None:
     harness = Harness()
     harness.reset()
     window.addEventListener("hashchange", create_proxy(harness.refresh))
-    names = ["reset", "remote", "hold", "release", "lose"]
+    names = ["reset", "remote", "hold", "release", "lose", "expire_soon"]
     window.harness = to_js(
         {name: getattr(harness, name) for name in [*names, "proposed", "state"]},
         dict_converter=window.Object.fromEntries,

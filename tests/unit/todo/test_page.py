@@ -1,17 +1,19 @@
 """The page without a browser. `tests/browser/todo` has what needs a DOM: focus, keys and looks."""
 
 import asyncio
+import sys
 from typing import Any
 from unittest.mock import Mock
 
 import msgspec
 import pytest
 
-from todo import actions
-from todo.page import HINT, MAX_ROWS, app, missing_items
+from todo import actions, commands
+from todo.page import HINT, MAX_ROWS, app, missing_items, view
 from todo.state import MAX_TITLE_LENGTH, Todo, TodoState
 from wraft.core import OutcomeUnknown, RaftError
 from wraft.core._config import MAX_PROPOSAL_BYTES
+from wraft.testing import Replica
 from wraft.web import html as h
 from wraft.web.testing import Visit, Window
 
@@ -271,7 +273,7 @@ def test_tidying_up_offline_spares_what_others_have_changed_since(ann: Page, ben
     edit(ben, "A", "X")
     ben.click("Completed: B")
     ann.go_online()
-    assert items(ann) == items(ben) == "X B medicine done+"
+    assert (items(ann), items(ben)) == ("X! B! medicine done+", "X B medicine done+")
 
 
 @pytest.mark.parametrize("undoes", [False, True])
@@ -282,7 +284,8 @@ def test_deleting_offline_spares_a_newer_text(ann: Page, ben: Page, undoes: bool
         ann.click("Undo")
     edit(ben, "A", "X")
     ann.go_online()
-    assert items(ann) == items(ben) == "X B+ C"
+    assert items(ann) == ("X B+ C" if undoes else "X! B+ C")
+    assert items(ben) == "X B+ C"
 
 
 @pytest.mark.parametrize("control", ["destroy", "clear-completed", "toggle-all"])
@@ -302,7 +305,8 @@ def test_a_click_spares_changes_that_have_arrived_but_are_not_drawn_yet(
             target.handlers["click"]()
 
     asyncio.run(click())
-    assert items(ann) == items(ben) == "X Y+ C+ D"
+    assert items(ann) == ("X! Y+ C+ D" if control == "destroy" else "X Y+ C+ D")
+    assert items(ben) == "X Y+ C+ D"
     assert "Undo" not in ann.text
 
 
@@ -310,7 +314,7 @@ def test_emptying_a_title_spares_a_text_that_arrived_during_the_edit(ann: Page, 
     begin_edit(ann, "A", "")
     edit(ben, "A", "X")
     ann.press("New text for: A", "Enter")
-    assert items(ann) == items(ben) == "X B+ C"
+    assert (items(ann), items(ben)) == ("X! B+ C", "X B+ C")
 
 
 def test_actions_are_undone_in_reverse_and_spare_the_changes_of_others(
@@ -347,7 +351,7 @@ def test_a_long_list_is_tidied_and_restored_with_few_commands_that_fit(
 ) -> None:
     todos = {f"{number:016x}": Todo(title, number % 7 == 0) for number in range(count)}
     ann = Visit(app).open("Ann")
-    for batch in actions.batches(todos):
+    for batch in commands.batches(todos):
         ann.room.do.restore(batch, {})
     ann.go_offline()
     room = ann.room
@@ -365,7 +369,7 @@ def test_a_long_list_is_tidied_and_restored_with_few_commands_that_fit(
     sizes = [len(msgspec.msgpack.encode(change.command)) for change in room.changes]
     assert sum(sizes) > MAX_PROPOSAL_BYTES
     assert max(sizes) < MAX_PROPOSAL_BYTES
-    assert len(sizes) <= 16
+    assert len(sizes) <= 24
     assert list(room.optimistic_state.todos.items()) == list(todos.items())
 
 
@@ -537,7 +541,7 @@ def test_a_missing_item_that_two_people_add_appears_once(
 
 
 def test_the_items_of_another_version_can_be_taken_over(visit: Visit[TodoState], ann: Page) -> None:
-    other = TodoState({"x": Todo("A"), "b": Todo("X", completed=True)})
+    other = TodoState({"a": Todo("A"), "b": Todo("X", completed=True)})
     ((text, command),) = missing_items(visit.state, other)
     assert command
     ann.room.propose(command)
@@ -552,3 +556,216 @@ def test_a_pending_edit_that_another_version_has_added_leaves_both_items(
     ann.room.propose(command)
     ann.room.propose(TodoState.retitle("a", "X", old="A"))
     assert items(ann) == "X B+ C X+"
+
+
+def take_over(page: Page, other: TodoState) -> list[str]:
+    missing = list(missing_items(page.room.optimistic_state, other))
+    for _, command in missing:
+        assert command
+        page.room.propose(command)
+    return [text for text, _ in missing]
+
+
+def test_items_with_the_same_title_are_told_apart(ann: Page) -> None:
+    other = TodoState({"a": Todo("A"), "x": Todo("A", completed=True), "c": Todo("C", True)})
+    assert take_over(ann, other) == ["A", "✓ C"]
+    assert items(ann) == "A B+ C+ A+"
+    assert take_over(ann, other) == []
+
+
+def test_an_earlier_title_that_two_people_add_appears_once(ann: Page, ben: Page) -> None:
+    other = TodoState({"a": Todo("X")})
+    ann.go_offline()
+    assert take_over(ann, other) == take_over(ben, other) == ["X"]
+    ann.go_online()
+    assert items(ann) == "A B+ C X"
+    assert take_over(ann, other) == []
+
+
+@pytest.mark.parametrize(
+    "deleted, expected", [("C", "A B+ E D"), ("BC", "A E D"), ("ABC", "E D"), ("CD", "A B+ E")]
+)
+@pytest.mark.parametrize("action", ["move", "restore"])
+def test_an_item_finds_its_place_when_its_neighbours_are_deleted(
+    ann: Page, ben: Page, action: str, deleted: str, expected: str
+) -> None:
+    add(ann, "D")
+    add(ann, "E")
+    ann.press("Completed: E", "Alt+ArrowUp")
+    if action == "restore":
+        ann.press("Completed: E", "Alt+ArrowUp")
+        ann.click("Delete: E")
+    ann.go_offline()
+    for title in deleted:
+        ben.click(f"Delete: {title}")
+    add(ben, "F")
+    if action == "restore":
+        ann.click("Undo")
+    else:
+        ann.press("Completed: E", "Alt+ArrowUp")
+    ann.go_online()
+    assert items(ben) == f"{expected} F"
+
+
+@pytest.mark.slow
+def test_scattered_items_are_restored_in_order_with_commands_that_fit() -> None:
+    order = [f"{number:032}" for number in range(3000)]
+    replica = Replica(TodoState(dict.fromkeys(order[2::3], Todo("stays"))), check_seconds=None)
+    for command in commands.restore(order, dict.fromkeys(order[::3], Todo("back"))):
+        assert len(msgspec.msgpack.encode(command)) < MAX_PROPOSAL_BYTES
+        replica.propose(command)
+    assert list(replica.state.todos) == sorted(order[::3] + order[2::3])
+
+
+def test_an_item_is_moved_past_a_row_that_the_list_lacks(ann: Page, ben: Page) -> None:
+    begin_edit(ann, "B", "X")
+    ben.click("Delete: B")
+    add(ben, "D")
+    ann.press("Completed: C", "Alt+ArrowUp")
+    assert items(ben) == "A C D"
+
+
+def test_a_prompt_follows_the_deletion_and_return_of_its_item(ann: Page, ben: Page) -> None:
+    begin_edit(ann, "A", "mine")
+    edit(ben, "A", "theirs")
+    ann.press("New text for: A", "Enter")
+    ben.click("Delete: theirs")
+    assert "mine Not saved: somebody else has deleted this. Try again Discard" in ann.text
+    ben.click("Undo")
+    assert "changed this to “theirs”. Keep mine Keep theirs" in ann.text
+
+
+def test_an_edit_of_a_deleted_item_names_the_text_that_is_back(ann: Page, ben: Page) -> None:
+    begin_edit(ann, "A", "mine")
+    ben.click("Delete: A")
+    ann.press("New text for: A", "Enter")
+    ben.click("Undo")
+    assert "It is back as “A”." in ann.text
+    ann.click("Keep mine")
+    assert items(ann) == items(ben) == "mine B+ C"
+
+
+@pytest.mark.parametrize("is_drawn", [True, False])
+def test_a_refused_edit_cannot_be_undone(ann: Page, ben: Page, is_drawn: bool) -> None:
+    ann.go_offline()
+    edit(ann, "A", "mine")
+    undo = ann.find("Undo")
+    edit(ben, "A", "theirs")
+    ann.go_online()
+    if not is_drawn:
+        undo.handlers["click"]()
+    assert "Undo" not in ann.text
+    ann.click("Keep mine")
+    assert items(ann) == items(ben) == "mine B+ C"
+
+
+def test_an_edit_that_was_undone_in_time_is_no_conflict(ann: Page, ben: Page) -> None:
+    ann.go_offline()
+    edit(ann, "A", "mine")
+    ann.click("Undo")
+    edit(ben, "A", "theirs")
+    ann.go_online()
+    assert items(ann) == "theirs B+ C"
+    assert not ann.room.changes
+
+
+def test_editing_a_refused_text_spares_one_that_arrives_meanwhile(ann: Page, ben: Page) -> None:
+    begin_edit(ann, "A", "mine")
+    edit(ben, "A", "X")
+    ann.press("New text for: A", "Enter")
+    begin_edit(ann, "mine", "still mine")
+    edit(ben, "X", "Y")
+    ann.press("New text for: mine", "Enter")
+    assert (items(ann), items(ben)) == ("still mine! B+ C", "Y B+ C")
+
+
+@pytest.mark.parametrize(
+    "control, note, choice, expected",
+    [
+        ("Delete: B", "Not deleted", "Delete anyway", "A+ C+"),
+        ("Delete: B", "Not deleted", "Keep it", "A+ X+ C+"),
+        ("Clear completed", "Not deleted", "Delete anyway", ""),
+        ("Clear completed", "Not deleted", "Keep it", "X+"),
+        ("Mark all as complete", "Not marked as active", "Mark anyway", "A X C"),
+        ("Mark all as complete", "Not marked as active", "Leave it", "A X+ C"),
+    ],
+)
+def test_a_change_that_loses_to_an_edit_asks_what_to_do(
+    ann: Page, ben: Page, *, control: str, note: str, choice: str, expected: str
+) -> None:
+    ben.click("Mark all as complete")
+    ann.go_offline()
+    ann.click(control)
+    edit(ben, "B", "X")
+    ann.go_online()
+    assert f"X {note}: somebody else has changed this from “B”." in ann.text
+    assert "Deleted “B”" not in ann.text
+    ann.click(choice)
+    assert items(ann) == items(ben) == expected
+    assert not ann.room.changes
+
+
+def test_each_item_that_was_not_cleared_is_decided_separately(ann: Page, ben: Page) -> None:
+    ben.click("Mark all as complete")
+    ann.go_offline()
+    ann.click("Clear completed")
+    edit(ben, "A", "X")
+    ben.click("Completed: B")
+    ann.go_online()
+    assert "B Not deleted: somebody else has marked this as active." in ann.text
+    ann.click("Keep it", near="X")
+    assert items(ann) == "X+ B!"
+    ann.click("Delete anyway")
+    assert items(ann) == "X+"
+
+
+def test_undoing_a_paste_reports_the_item_that_stays(ann: Page, ben: Page) -> None:
+    paste(ann, "D\nE")
+    edit(ben, "D", "X")
+    ann.click("Undo")
+    assert items(ann) == "A B+ C X!"
+
+
+def rename(page: Page, old: str, name: str) -> None:
+    page.click(old)
+    page.fill("Name of this list", name)
+    page.press("Name of this list", "Enter")
+
+
+@pytest.mark.parametrize("choice, name", [("Keep mine", "Mine"), ("Keep theirs", "Theirs")])
+def test_of_two_names_none_is_lost(ann: Page, ben: Page, choice: str, name: str) -> None:
+    ann.go_offline()
+    rename(ann, "todos", "Mine")
+    rename(ben, "todos", "Theirs")
+    ann.go_online()
+    assert "“Mine” Not saved: somebody else has changed this to “Theirs”." in ann.text
+    ann.click(choice)
+    assert ben.room.state.name == name
+    assert "Not saved" not in ann.text
+
+
+def test_an_unchanged_name_does_not_revert_that_of_another(ann: Page, ben: Page) -> None:
+    ann.click("todos")
+    rename(ben, "todos", "Theirs")
+    ann.press("Name of this list", "Enter")
+    assert ben.room.state.name == "Theirs"
+    assert not ann.room.changes
+
+
+def test_a_redraw_calls_no_function_for_each_pending_change(ann: Page) -> None:
+    def count_calls() -> int:
+        state, events = ann.room.optimistic_state, []
+        view(state, ann.room)
+        sys.setprofile(lambda _frame, event, _argument: events.append(event))
+        try:
+            view(state, ann.room)
+        finally:
+            sys.setprofile(None)
+        return events.count("call")
+
+    ann.go_offline()
+    for number in range(200):
+        ann.room.do.add(str(number))
+    pending = count_calls()
+    ann.go_online()
+    assert pending <= count_calls()

@@ -2,20 +2,20 @@
 
 import asyncio
 import importlib
-from collections.abc import Iterator
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
-from todo import unsaved
+from todo import commands, unsaved
+from todo.commands import Command
 from todo.state import Todo, TodoState, too_long, trim
-from wraft.core import Call
+from todo.unsaved import NAME
 from wraft.web import Room
 from wraft.web import html as h
 
-ADDED_FOR = 4.0  # seconds
-UNDO_FOR = 12.0  # seconds
+ADDED_FOR = 4  # seconds
+UNDO_FOR = 12  # seconds
 LONG_PRESS = 250  # milliseconds
-BATCH_BYTES = 200_000  # A command may have 256 KiB.
 
 
 @dataclass
@@ -26,6 +26,7 @@ class Edit:
     old: Todo
     place: int  # of its row, which stays if somebody deletes the item
     text: str
+    replaces: str  # the list's title when the edit began; `old` may have a refused one
     focus: int = 1  # increment to focus the field again
 
 
@@ -33,7 +34,9 @@ class Undo(NamedTuple):
     """What the user has done, in words, and the commands that revert it."""
 
     text: str
-    commands: list[Call[TodoState, None]]
+    commands: list[Command]
+    ids: Collection[str]  # of the items that it changed, or `NAME`
+    done: Sequence[Command]  # its own commands, if they may spare items
 
 
 @dataclass
@@ -44,6 +47,7 @@ class Window:
     # The latest title, shown briefly, because on a phone the end of the list is often off screen.
     added: list[str] = field(default_factory=list)
     name: str | None = None  # the name of the list, while the user changes it
+    old_name: str = ""  # when the user began
     edit: Edit | None = None
     undo: list[Undo] = field(default_factory=list)  # the latest last
     shows_all: bool = False  # even the earlier items of a very long list
@@ -51,6 +55,7 @@ class Window:
     shown: dict[str, Todo] = field(default_factory=dict)  # the items that have a row
     rows: list[h.Element] = field(default_factory=list)
     dragging: bool = False  # `rows` stay as they are, because SortableJS moves their nodes
+    is_watched: Callable[[], bool] = field(default=lambda: True)  # see `watch_attention`
 
 
 def add(room: Room[TodoState], title: str) -> None:
@@ -77,20 +82,37 @@ def paste(room: Room[TodoState], event: Any) -> None:
     added = {id: todo for id, todo in room.optimistic_state.todos.items() if id not in before}
     event.preventDefault()
     if added:
-        commands = [TodoState.remove_all(batch) for batch in batches(added)]
-        _offer_undo(room, f"Added {_in_words(added)}.", commands)
+        _offer_undo(room, f"Added {_in_words(added)}.", commands.remove_all(added), added)
     if rest := " ".join(filter(too_long, titles)):
         room.local(Window).typed = event.target.value = trim(f"{event.target.value} {rest}")
+
+
+def begin_rename(room: Room[TodoState], name: str) -> None:
+    """Edit the name that the user sees."""
+    window = room.local(Window)
+    window.name = window.old_name = name
 
 
 def rename(room: Room[TodoState]) -> None:
     """Save the name that the user has typed."""
     window = room.local(Window)
-    name, window.name = window.name, None
-    if name is not None and trim(name) != (old := room.optimistic_state.name):
-        room.do.rename(trim(name))
+    old = window.old_name
+    if window.name is not None and (name := trim(window.name)) != old:
+        unsaved.retry(room, NAME, name, old)
         if old:
-            _offer_undo(room, f"Renamed “{old}”.", [TodoState.rename(old)])
+            _offer_undo(room, f"Renamed “{old}”.", [TodoState.rename(old, name)], [NAME])
+    window.name = None
+
+
+def on_leave(save: Callable[[], None]) -> h.with_event:
+    """Return a blur handler that ignores switching to another tab or program."""
+
+    def on_blur(event: Any) -> None:
+        # If only the window has lost the focus, the field remains its active element.
+        if event.target.ownerDocument.activeElement != event.target:
+            save()
+
+    return h.with_event(on_blur)
 
 
 def begin_edit(room: Room[TodoState], id: str) -> None:
@@ -101,7 +123,8 @@ def begin_edit(room: Room[TodoState], id: str) -> None:
         window.edit.focus += 1
     else:
         todo = window.shown[id]
-        window.edit = Edit(id, todo, list(window.shown).index(id), todo.title)
+        place = list(window.shown).index(id)
+        window.edit = Edit(id, todo, place, todo.title, _seen_title(room, id))
 
 
 def save_edit(room: Room[TodoState]) -> None:
@@ -117,14 +140,15 @@ def save_edit(room: Room[TodoState]) -> None:
     title = trim(window.edit.text)
     if title != old:
         title = " ".join(title.splitlines())  # The field wraps, but a title is one line.
-        if unsaved.refused_changes(room, id):
+        if unsaved.refused_texts(room, id):
             if title:
-                retry(room, id, title)
+                unsaved.retry(room, id, title, window.edit.replaces)
             else:
                 unsaved.forget(room, id)
         elif title:
             room.do.retitle(id, title, old)
-            _offer_undo(room, f"Changed “{old}”.", [TodoState.retitle(id, old, title)])
+            _offer_undo(room, f"Changed “{old}”.", [TodoState.retitle(id, old, title)], [id])
+            unsaved.dismiss(room, id)
         else:
             remove(room, id, old)
     window.edit = None  # Last, so that the text stays if the change cannot be queued.
@@ -132,35 +156,48 @@ def save_edit(room: Room[TodoState]) -> None:
 
 def retry(room: Room[TodoState], id: str, title: str) -> None:
     """Resend a refused text. It may replace only the title that the user has seen."""
+    unsaved.retry(room, id, title, _seen_title(room, id))
+
+
+def _seen_title(room: Room[TodoState], id: str) -> str:
     seen = room.local(Window).seen.get(id)
-    unsaved.retry(room, id, title, old=seen.title if seen else "")
+    return seen.title if seen else ""
 
 
 def mark_all(room: Room[TodoState], completed: bool) -> None:
     """Mark the items that this window has as completed or active, and offer to undo that."""
     seen = {id: todo for id, todo in _seen_items(room).items() if todo.completed != completed}
     marked = {id: Todo(todo.title, completed) for id, todo in seen.items()}
-    for batch in batches(seen):
-        room.do.mark_all(batch, completed)
-    commands = [TodoState.mark_all(batch, not completed) for batch in batches(marked)]
-    text = f"Marked {_in_words(seen)} as {'complete' if completed else 'active'}."
-    _offer_undo(room, text, commands)
+    done = commands.mark_all(seen, completed)
+    for command in done:
+        room.propose(command)
+    text = f"Marked {_in_words(seen)} as {unsaved.status(completed)}."
+    _offer_undo(room, text, commands.mark_all(marked, not completed), seen, done)
+
+
+def mark(room: Room[TodoState], id: str, completed: bool) -> None:
+    """Mark an item as completed or active."""
+    room.do.set_completed(id, completed)
+    unsaved.dismiss(room, id)
 
 
 def remove(room: Room[TodoState], id: str, title: str) -> None:
     """Remove an item if it still has the title that the user saw, and offer to restore it."""
     todo = room.optimistic_state.todos.get(id)
+    command = TodoState.remove(id, title)
     if todo is not None and todo.title == title:
-        _offer_to_restore(room, {id: todo})
-    room.do.remove(id, title)
+        _offer_to_restore(room, {id: todo}, [command])
+    room.propose(command)
+    unsaved.dismiss(room, id)
 
 
 def clear_completed(room: Room[TodoState]) -> None:
     """Remove the completed items that this window has, and offer to restore them."""
     seen = {id: todo for id, todo in _seen_items(room).items() if todo.completed}
-    _offer_to_restore(room, seen)
-    for batch in batches(seen):
-        room.do.remove_all(batch)
+    done = commands.remove_all(seen)
+    _offer_to_restore(room, seen, done)
+    for command in done:
+        room.propose(command)
 
 
 def _seen_items(room: Room[TodoState]) -> dict[str, Todo]:
@@ -169,42 +206,32 @@ def _seen_items(room: Room[TodoState]) -> dict[str, Todo]:
     return {id: todo for id, todo in room.optimistic_state.todos.items() if seen.get(id) == todo}
 
 
-def batches(todos: dict[str, Todo]) -> Iterator[dict[str, Todo]]:
-    """Split items into parts that each fit into a command."""
-    batch: dict[str, Todo] = {}
-    size = 0
-    for id, todo in todos.items():
-        batch[id] = todo
-        size += len(f"{id}{id}{todo.title}".encode()) + 64  # as in `restore`, the largest
-        if size > BATCH_BYTES:
-            yield batch
-            batch = {}
-            size = 0
-    if batch:
-        yield batch
-
-
-def _offer_to_restore(room: Room[TodoState], removed: dict[str, Todo]) -> None:
-    before: dict[str, str] = {}  # the next item that stays, or ""
-    successor = ""
-    for id in reversed(room.optimistic_state.todos):
-        if id in removed:
-            before[id] = successor
-        else:
-            successor = id
-    commands = [
-        TodoState.restore(batch, {id: before[id] for id in batch}) for batch in batches(removed)
-    ]
-    _offer_undo(room, f"Deleted {_in_words(removed)}.", commands)
+def _offer_to_restore(room: Room[TodoState], removed: dict[str, Todo], done: list[Command]) -> None:
+    restore = commands.restore(list(room.optimistic_state.todos), removed)
+    _offer_undo(room, f"Deleted {_in_words(removed)}.", restore, removed, done)
 
 
 def _in_words(todos: dict[str, Todo]) -> str:
     return f"“{next(iter(todos.values())).title}”" if len(todos) == 1 else f"{len(todos)} items"
 
 
-def _offer_undo(room: Room[TodoState], text: str, commands: list[Call[TodoState, None]]) -> None:
-    if commands:
-        _show_undo(room, [*room.local(Window).undo, Undo(text, commands)])
+def _offer_undo(
+    room: Room[TodoState],
+    text: str,
+    revert: list[Command],
+    ids: Collection[str],
+    done: Sequence[Command] = (),
+) -> None:
+    if revert:
+        _show_undo(room, [*room.local(Window).undo, Undo(text, revert, ids, done)])
+
+
+def withdraw_undo(window: Window, refused: Collection[str]) -> None:
+    """Stop offering to undo what was refused. Its note has the choices that remain."""
+    if refused:
+        window.undo[:] = [
+            offer for offer in window.undo if not all(id in refused for id in offer.ids)
+        ]
 
 
 def _show_undo(room: Room[TodoState], offers: list[Undo]) -> None:
@@ -214,19 +241,27 @@ def _show_undo(room: Room[TodoState], offers: list[Undo]) -> None:
 
 def undo(room: Room[TodoState]) -> None:
     """Revert the latest action, then offer the one before it."""
-    if offers := room.local(Window).undo:
-        for command in offers[-1].commands:
+    window = room.local(Window)
+    offered = window.undo[-1:]
+    # A refusal may have arrived since the last redraw.
+    withdraw_undo(window, unsaved.review(room.optimistic_state, room).refused)
+    if offered and window.undo[-1:] == offered:
+        unsaved.dismiss_all(room, offered[0].done)
+        for command in offered[0].commands:
             room.propose(command)
-        _show_undo(room, offers[:-1])
+        _show_undo(room, window.undo[:-1])
 
 
 def move(room: Room[TodoState], id: str, rows: int) -> None:
     """Move an item down by a number of rows, or up if that is negative."""
-    order = list(room.local(Window).shown)
+    window = room.local(Window)
+    order = list(window.shown)
     place = order.index(id) + rows
     order.remove(id)
     if rows and 0 <= place <= len(order):
-        room.do.move(id, [*order, None][place])
+        # A row may show a text that the list lacks.
+        before = next((other for other in order[place:] if other in window.seen), None)
+        room.propose(commands.move(list(window.seen), id, before))
 
 
 def allow_dragging(room: Room[TodoState], node: Any) -> None:
@@ -276,11 +311,31 @@ def allow_dragging(room: Room[TodoState], node: Any) -> None:
     node.addEventListener("pointerdown", ffi.create_proxy(prepare), capture=True)
 
 
-def _clear_later(room: Room[TodoState], seconds: float, shown: list[Any]) -> None:
-    """Stop showing something. A newer list in its place stays."""
+def watch_attention(room: Room[TodoState], node: Any) -> None:
+    """Let `Window.is_watched` tell whether the user is in this tab."""
+    document = node.ownerDocument
+    # The demo shows several windows side by side, of which at most one has the focus.
+    is_demo = document.documentElement.hasAttribute("data-demo")
+    room.local(Window).is_watched = lambda: not document.hidden and (is_demo or document.hasFocus())
 
-    def clear() -> None:
-        shown.clear()
-        room.refresh()
 
-    asyncio.get_running_loop().call_later(seconds, clear)
+def _clear_later(room: Room[TodoState], seconds: int, shown: list[Any]) -> None:
+    """Stop showing something once the user has had `seconds` in a row to see it.
+
+    A newer list in its place stays.
+    """
+    window = room.local(Window)
+    loop = asyncio.get_running_loop()
+
+    def count_down(left: int) -> None:
+        if shown is not window.undo and shown is not window.added:
+            return
+        if not window.is_watched():
+            left = seconds
+        if left and shown:
+            loop.call_later(1, count_down, left - 1)
+        else:
+            shown.clear()
+            room.refresh()
+
+    loop.call_later(1, count_down, seconds - 1)

@@ -1,14 +1,15 @@
 """Renders the todo list as a function of the shared state and this window's own state."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
-from secrets import token_hex
+from hashlib import sha256
+from typing import Any
 
 from todo import actions, unsaved
 from todo.actions import Window
 from todo.state import MAX_NAME_LENGTH, Todo, TodoState, too_long
-from todo.unsaved import Note
+from todo.unsaved import NAME, Note
 from wraft.core import Call
 from wraft.web import App, Person, Room
 from wraft.web import html as h
@@ -18,6 +19,12 @@ FILTERS = {"/": "All", "/active": "Active", "/completed": "Completed"}
 MAX_ROWS = 500  # until the user asks for all; 10,000 rows take seconds to draw
 # Other schemes, such as javascript:, could run code. Final punctuation belongs to the sentence.
 ADDRESS = re.compile(r"\b(https?://(?:[^\s<>()]|\([^\s<>()]*\))+(?<![.,;:!?'\"”]))", re.IGNORECASE)
+CHOICES: dict[unsaved.Kind, tuple[str, str]] = {
+    "failure": ("Try again", "Discard"),
+    "conflict": ("Keep mine", "Keep theirs"),
+    "removal": ("Delete anyway", "Keep it"),
+    "mark": ("Mark anyway", "Leave it"),
+}
 
 text_input = partial(h.input, dir="auto", autocomplete="off", enterkeyhint="done")
 button = partial(h.button, type="button")
@@ -26,13 +33,14 @@ button = partial(h.button, type="button")
 def view(state: TodoState, room: Room[TodoState]) -> h.Child:
     """Return the page."""
     window = room.local(Window)
-    todos, notes = unsaved.review(state, room)
+    todos, notes, refused, refused_name = unsaved.review(state, room)
+    actions.withdraw_undo(window, refused)
     completed = sum(todo.completed for todo in state.todos.values())
     active = len(state.todos) - completed
     chosen = filtered(todos, notes, room)
     if not window.dragging:
         window.seen = dict(state.todos)
-        window.shown = visible(chosen, notes, window)
+        window.shown = visible(chosen, refused, window)
         window.rows = rows(notes, room)
     room.set_title(state.name, (todo.title for todo in todos.values()))
     room.set_activity(window.edit.id if window.edit else "")
@@ -42,6 +50,7 @@ def view(state: TodoState, room: Room[TodoState]) -> h.Child:
         id="toggle-all",
         type="checkbox",
         checked=completed > 0 and active == 0,
+        on_click=IGNORE_SECOND_CLICK,
         on_change=partial(actions.mark_all, room),
     )
     items = h.section(
@@ -57,9 +66,25 @@ def view(state: TodoState, room: Room[TodoState]) -> h.Child:
         hidden=empty,
     )
     bottom = h.p("The list is empty.", class_="empty") if empty else footer(active, completed, room)
-    paper = h.div(room.can_write and header(room), items, undo_offer(room), bottom, class_="paper")
+    paper = h.div(
+        NAME in refused and name_prompt(refused_name, state.name, refused[NAME], room),
+        room.can_write and header(room),
+        items,
+        undo_offer(room),
+        bottom,
+        class_="paper",
+    )
     look = ["todoapp", not room.can_write and "read-only"]
     return h.main(heading(state.name, room), paper, class_=look), CREDITS
+
+
+def _ignore_second_click(event: Any) -> None:
+    if getattr(event, "detail", 0) > 1:
+        event.preventDefault()
+
+
+# A double click would mark all items as complete and then as active, which erases every tick.
+IGNORE_SECOND_CLICK = h.with_event(_ignore_second_click)
 
 
 def heading(name: str, room: Room[TodoState]) -> h.Element:
@@ -72,9 +97,8 @@ def heading(name: str, room: Room[TodoState]) -> h.Element:
         size = f"--length: {len(text)}"
         if not room.can_write:
             return h.h1(h.span(text, style=size))
-        return h.h1(
-            button(text, title="Name this list", style=size, on_click=lambda: set_name(name))
-        )
+        begin = partial(actions.begin_rename, room, name)
+        return h.h1(button(text, title="Name this list", style=size, on_click=begin))
     return h.h1(
         text_input(
             aria_label="Name of this list",
@@ -84,9 +108,21 @@ def heading(name: str, room: Room[TodoState]) -> h.Element:
             autofocus=True,
             on_mount=lambda node: node.select(),
             on_input=set_name,
-            on_blur=save,
+            on_blur=actions.on_leave(save),
             on_key={"Enter": save, "Escape": lambda: set_name(None)},
         )
+    )
+
+
+def name_prompt(mine: str, theirs: str, note: Note, room: Room[TodoState]) -> h.Element:
+    """A name that was refused, and what the user can do."""
+    retry = partial(unsaved.retry, room, NAME, mine, theirs)
+    return h.div(
+        h.strong(f"Your name for this list: “{mine}”" if mine else "You removed this list's name"),
+        " ",
+        prompt(note, retry, partial(unsaved.forget, room, NAME)),
+        class_="note refused-name",
+        role="status",
     )
 
 
@@ -118,9 +154,11 @@ def header(room: Room[TodoState]) -> h.Element:
 def undo_offer(room: Room[TodoState]) -> h.Element:
     """The offer to undo the latest action."""
     offers = room.local(Window).undo
-    undo = button("Undo", on_click=partial(actions.undo, room))
+    # Each offer has its own button, so that a double click cannot reach the next one.
+    undo = button("Undo", key=len(offers), on_click=partial(actions.undo, room))
     offer = (h.span(offers[-1].text), " ", undo) if offers else None
-    return h.p(offer, class_="undo", role="status", hidden=not offer)
+    watch = partial(actions.watch_attention, room)
+    return h.p(offer, class_="undo", role="status", hidden=not offer, on_mount=watch)
 
 
 def filtered(
@@ -135,12 +173,12 @@ def filtered(
     return {id: todo for id, todo in todos.items() if todo.completed == completed or id in kept}
 
 
-def visible(todos: dict[str, Todo], notes: dict[str, Note], window: Window) -> dict[str, Todo]:
+def visible(todos: dict[str, Todo], refused: dict[str, Note], window: Window) -> dict[str, Todo]:
     """The items that get a row: the last ones, the refused ones, and the one being edited."""
     edit = window.edit
     if not window.shows_all:
         ids = list(todos)
-        kept = {edit and edit.id, *(id for id, note in notes.items() if note.error)}
+        kept = {edit and edit.id, *refused}
         earlier = [id for id in ids[:-MAX_ROWS] if id in kept]
         todos = {id: todos[id] for id in earlier + ids[-MAX_ROWS:]}
     if edit is None or edit.id in todos:
@@ -152,9 +190,10 @@ def visible(todos: dict[str, Todo], notes: dict[str, Note], window: Window) -> d
 def earlier_items(total: int, window: Window) -> h.Element:
     """How much of a very long list is shown, and the button that shows or hides the rest."""
     toggle = partial(setattr, window, "shows_all", not window.shows_all)
+    label = f"{'Hide' if window.shows_all else 'Show'} earlier items"
     return h.p(
         h.span(f"Showing {len(window.shown):,} of {total:,} items."),
-        button(f"{'Hide' if window.shows_all else 'Show'} earlier items", on_click=toggle),
+        button(label, key=label, on_click=toggle),
         class_="earlier",
     )
 
@@ -193,7 +232,7 @@ def row(  # noqa: PLR0917  (keywords would slow down a long list)
         disabled=note and note.missing and failed,  # It can only be sent again or discarded.
         aria_label=f"Completed: {todo.title}",
         aria_describedby=note and f"note-{id}",
-        on_change=lambda checked: room.do.set_completed(id, checked),
+        on_change=partial(actions.mark, room, id),
     )
     destroy = button(class_="destroy", aria_label=f"Delete: {todo.title}", on_click=remove)
     return h.li(
@@ -233,14 +272,26 @@ def with_links(title: str) -> h.Child:
 
 
 def remark(room: Room[TodoState], id: str, todo: Todo, note: Note) -> h.Child:
-    """Show that an item is pending, or why its text was refused and what the user can do."""
+    """Show that an item is pending, or why its change was refused and what the user can do."""
     if not note.error:
         return "waiting…"
-    retry, discard = ("Keep mine", "Keep theirs") if note.conflict else ("Try again", "Discard")
+    dismiss = partial(unsaved.dismiss, room, id)
+    if note.kind == "removal":
+        return prompt(note, partial(actions.remove, room, id, todo.title), dismiss)
+    if note.kind == "mark":
+        return prompt(note, partial(actions.mark, room, id, not todo.completed), dismiss)
+    retry = partial(actions.retry, room, id, todo.title)
+    return prompt(note, retry, partial(unsaved.forget, room, id))
+
+
+def prompt(note: Note, retry: Callable[[], None], discard: Callable[[], None]) -> h.Child:
+    """Why a change was refused, and the two answers."""
+    yes, no = CHOICES[note.kind]
+    # The keys keep a double click from also answering a prompt that follows this one.
     return (
         h.span(note.error),
-        button(retry, class_="retry", on_click=partial(actions.retry, room, id, todo.title)),
-        button(discard, class_="discard", on_click=partial(unsaved.forget, room, id)),
+        button(yes, key=f"yes {note.error}", class_="retry", on_click=retry),
+        button(no, key=f"no {note.error}", class_="discard", on_click=discard),
     )
 
 
@@ -257,7 +308,7 @@ def edit_field(edit: actions.Edit, room: Room[TodoState]) -> h.Element:
         value=edit.text,
         autofocus=edit.focus,
         on_input=partial(setattr, edit, "text"),
-        on_blur=save,
+        on_blur=actions.on_leave(save),
         on_key={"Enter": save, "Escape": partial(setattr, room.local(Window), "edit", None)},
     )
     return h.div(field, class_="growing", data_text=edit.text)
@@ -312,21 +363,21 @@ CREDITS = h.footer(
 def missing_items(
     state: TodoState, other: TodoState
 ) -> Iterator[tuple[str, Call[TodoState, None] | None]]:
-    """Return the name, items and ticks that only another version has, comparing items by title.
+    """Return the name, items and ticks that only another version has, comparing items by id.
 
     An item keeps its id, so it appears once even if two people add it. If the list has that id
-    under another title, the item gets a new one: a rare duplicate is better than a lost text.
+    under another title, the item gets a new one, which is the same for everybody.
     """
     if other.name not in ("", state.name):  # The current name may be the newer one.
-        yield f"Name: {other.name}", None if state.name else TodoState.rename(other.name)
-    ids = {todo.title: id for id, todo in state.todos.items()}
-    completed = {todo.title for todo in state.todos.values() if todo.completed}
+        yield f"Name: {other.name}", None if state.name else TodoState.rename(other.name, "")
     for old_id, todo in other.todos.items():
-        if todo.title not in ids:
-            id = token_hex(8) if old_id in state.todos else old_id
+        id = old_id
+        while id in state.todos and state.todos[id].title != todo.title:
+            id = sha256(f"{id} {todo.title}".encode()).hexdigest()[:16]
+        if id not in state.todos:
             yield todo.title, TodoState.restore({id: todo}, {})
-        elif todo.completed and todo.title not in completed:
-            yield f"✓ {todo.title}", TodoState.set_completed(ids[todo.title], completed=True)
+        elif todo.completed and not state.todos[id].completed:
+            yield f"✓ {todo.title}", TodoState.set_completed(id, completed=True)
 
 
 app = App(TodoState, view, missing_items=missing_items, keeps_refused=True)

@@ -20,7 +20,7 @@ _BLANKS = (
 
 
 class Changed(Refused):
-    """Somebody else has changed the item's title first."""
+    """Somebody else has changed the item, or the list's name, first."""
 
 
 class Todo(Struct, frozen=True):
@@ -35,6 +35,7 @@ class TodoState(Struct):
 
     A command for an item that is gone does nothing. It is refused only if a text would be lost.
     A command for many items names them, because it may arrive long after its sender saw the list.
+    A refusal would roll back all of them, so a separate command reports those that were spared.
     """
 
     todos: dict[str, Todo] = {}
@@ -70,9 +71,17 @@ class TodoState(Struct):
                 self.todos[id] = Todo(todo.title, completed)
 
     @command
+    def check_marked(self, seen: dict[str, Todo], completed: bool) -> None:
+        """Refuse if `mark_all` has spared any of these items."""
+        if any(id in self.todos and self.todos[id].completed != completed for id in seen):
+            raise Changed(CHANGED)
+
+    @command
     def remove(self, id: str, old: str | None = None) -> None:
-        """Remove an item, unless its title is no longer `old`. None: whatever it is."""
-        if id in self.todos and old in {None, self.todos[id].title}:
+        """Remove an item. Refuse if its title is no longer `old`. None: whatever it is."""
+        if id in self.todos:
+            if old not in {None, self.todos[id].title}:
+                raise Changed(CHANGED)
             del self.todos[id]
 
     @command
@@ -81,24 +90,47 @@ class TodoState(Struct):
         self.todos = {id: todo for id, todo in self.todos.items() if seen.get(id) != todo}
 
     @command
-    def move(self, id: str, before: str | None) -> None:
-        """Put an item before another one, or at the end if there is no such item."""
+    def check_removed(self, seen: dict[str, Todo]) -> None:
+        """Refuse if `remove_all` has spared any of these items."""
+        if any(id in self.todos for id in seen):
+            raise Changed(CHANGED)
+
+    @command
+    def move(self, id: str, before: str | None, above: list[str] | None = None) -> None:
+        """Put an item before another one, or at the end if that is None.
+
+        If `before` is gone, the item follows the first of `above` that is left, or else goes to the
+        top. Without `above`, it goes to the end.
+        """
         if id in self.todos and id != before:
             order = [other for other in self.todos if other != id]
-            order.insert(order.index(before) if before in self.todos else len(order), id)
+            if before not in self.todos:
+                before = _successor(_successors(order), above)
+            order.insert(len(order) if before is None else order.index(before), id)
             self.todos = {other: self.todos[other] for other in order}
 
     @command
-    def restore(self, todos: dict[str, Todo], before: dict[str, str]) -> None:
-        """Add removed items again, each before the item that `before` names, or else at the end."""
+    def restore(
+        self,
+        todos: dict[str, Todo],
+        before: dict[str, str],
+        above: dict[str, list[str]] | None = None,
+    ) -> None:
+        """Add removed items again, each before the item that `before` names, or else at the end.
+
+        If that item is gone, its entry in `above` gives the place, as in `move`.
+        """
         groups: dict[str | None, dict[str, Todo]] = {}
+        successors = _successors(list(self.todos)) if above else {}
         for id, todo in todos.items():
             if id not in self.todos:
-                successor = before[id] if before.get(id) in self.todos else None
+                successor = before.get(id)
+                if successor is not None and successor not in self.todos:
+                    successor = _successor(successors, above.get(successor) if above else None)
                 group = groups.setdefault(successor, {})
                 group[_checked_id(id)] = Todo(_checked(todo.title), todo.completed)
         last = groups.pop(None, {})
-        if groups:  # Only this takes longer the longer the list is.
+        if groups:  # Appending alone must not take longer the longer the list is.
             merged: dict[str, Todo] = {}
             for id, todo in self.todos.items():
                 merged.update(groups.get(id, ()))
@@ -107,11 +139,24 @@ class TodoState(Struct):
         self.todos.update(last)
 
     @command
-    def rename(self, name: str) -> None:
-        """Name the list; "" removes its name."""
+    def rename(self, name: str, old: str | None = None) -> None:
+        """Name the list, unless its name is no longer `old`. "" removes its name."""
         if len(trim(name)) > MAX_NAME_LENGTH:
             raise Refused(f"A name has at most {MAX_NAME_LENGTH} characters.")
+        if old is not None and self.name not in {old, trim(name)}:
+            raise Changed(CHANGED)
         self.name = trim(name)
+
+
+def _successors(order: list[str]) -> dict[str | None, str | None]:
+    """Map each id to the next one. None stands for both ends of the list."""
+    return dict(zip([None, *order], [*order, None], strict=True))
+
+
+def _successor(successors: dict[str | None, str | None], above: list[str] | None) -> str | None:
+    if above is None:
+        return None
+    return successors[next((id for id in above if id in successors), None)]
 
 
 def trim(text: str) -> str:

@@ -1,88 +1,140 @@
-"""This window's pending and refused changes, tracked so that the user never loses text.
+"""This window's pending and refused changes, tracked so that none is lost without notice.
 
-A refused text stays in its row, even across reloads, until the user resends or discards it.
+A refused text stays in its row, even across reloads, until the user resends or discards it. So does
+the note on an item that was not deleted or marked, because somebody else had changed it.
 """
+
+from collections.abc import Sequence
+from typing import Any, Literal, NamedTuple
 
 from msgspec import Struct
 
-from todo.state import Changed, Todo, TodoState
+from todo.state import CHANGED, DELETED, Changed, Todo, TodoState
 from wraft.core import CommandFailed, OutcomeUnknown, RaftError, is_call
 from wraft.web import Room
 from wraft.web.app import Change
+
+NAME = ""
+"""Stands for the list's name where an item's id is expected."""
+
+Kind = Literal["failure", "conflict", "removal", "mark"]
 
 
 class Note(Struct, frozen=True):
     """The unsaved status of an item."""
 
     pending: bool = False  # it has a pending change
-    error: str = ""  # why its text was refused
+    error: str = ""  # why its change was refused
     missing: bool = False  # the list does not have it
-    conflict: bool = False  # somebody else changed its text first
+    kind: Kind = "failure"  # the first two are about a text
 
 
-def review(state: TodoState, room: Room[TodoState]) -> tuple[dict[str, Todo], dict[str, Note]]:
-    """Return the items of `state` with the texts that it lacks, and notes for the unsaved ones.
+PENDING = Note(pending=True)
 
-    Discards the refused changes that have no text to keep.
-    """
+
+class Review(NamedTuple):
+    """The list as this window shows it."""
+
+    todos: dict[str, Todo]  # with the texts that the list lacks
+    notes: dict[str, Note]  # of the unsaved items
+    refused: dict[str, Note]  # the notes that need an answer, and that of `NAME`
+    name: str  # the refused name, if `refused` has a note for it
+
+
+class _Spared(dict[Change, dict[str, Note]]):
+    """For each refused deletion or marking, the items that the user has yet to decide on."""
+
+
+def review(state: TodoState, room: Room[TodoState]) -> Review:
+    """Add this window's unsaved changes to `state`. Discards those that need no answer."""
     saved = room.state.todos
+    failed = [change for change in room.changes if change.error]
+    refused = _spared_items(room, failed)
+    _discard_needless_texts(room, failed)
+    waiting, texts = _unsaved_texts(state, room.changes)
+    if NAME in waiting:  # or a command for many items, which has no id either
+        waiting.update(id for id, todo in state.todos.items() if todo != saved.get(id))
+    name = ""
+    if change := texts.pop(NAME, None):
+        name = change.command.name
+        refused[NAME] = _text_note(change, state.name)
+    todos = dict(state.todos)
+    refused = {id: note for id, note in refused.items() if id in todos or id == NAME}
+    for id, change in texts.items():
+        theirs = todos.get(id)
+        todos[id] = Todo(change.command.title, theirs is not None and theirs.completed)
+        if change.error:
+            note = _text_note(change, theirs.title if theirs else None)
+            refused[id] = Note(id in waiting, note.error, id not in saved, note.kind)
+    return Review(todos, dict.fromkeys(waiting, PENDING) | refused, refused, name)
+
+
+def _unsaved_texts(
+    state: TodoState, changes: Sequence[Change]
+) -> tuple[set[str], dict[str, Change]]:
+    """Return the ids with pending changes, and the last change of each text that `state` lacks."""
+    todos = state.todos
     waiting: set[str] = set()
-    texts: dict[str, tuple[str, RaftError | None]] = {}
-    for change in room.changes:
+    texts: dict[str, Change] = {}
+    for change in changes:
         id = getattr(change.command, "id", "")
-        title = getattr(change.command, "title", None)
         if change.error is None:
             waiting.add(id)
-        elif title is None or (id in saved and saved[id].title == title):
-            room.discard(change)
-            continue
-        if title is not None and (change.error or id not in state.todos):
-            texts[id] = title, change.error
-        elif title is not None or is_call(change.command, TodoState.remove):
+            if id in todos and id not in texts:  # Keep this case fast: there may be thousands.
+                continue
+        if _text(change.command) is not None:
+            if change.error or (id != NAME and id not in todos):
+                texts[id] = change
+            else:
+                texts.pop(id, None)
+        elif change.error is None and is_call(change.command, TodoState.remove):
             texts.pop(id, None)
-        elif is_call(change.command, TodoState.remove_all):
-            seen = getattr(change.command, "seen", {})
-            texts = {id: text for id, text in texts.items() if id not in seen}
-    if "" in waiting:  # a command for many items
-        waiting.update(id for id, todo in state.todos.items() if todo != saved.get(id))
-    todos = dict(state.todos)
-    notes = {id: Note(pending=True) for id in waiting}
-    for id, (title, error) in texts.items():
-        theirs = todos.get(id, Todo(""))
-        todos[id] = Todo(title, theirs.completed)
-        conflict = isinstance(error, Changed)
-        message = f"{error} to “{theirs.title}”." if conflict else _describe(error)
-        notes[id] = Note(id in waiting, message, id not in saved, conflict)
-    return todos, notes
+        elif change.error is None and is_call(change.command, TodoState.remove_all):
+            for removed in getattr(change.command, "seen", ()):
+                texts.pop(removed, None)
+    return waiting, texts
 
 
-def refused_changes(room: Room[TodoState], id: str) -> list[Change]:
-    """Return the refused changes of an item."""
-    return [
-        change
-        for change in room.changes
-        if change.error and getattr(change.command, "id", "") == id
-    ]
+def _text(command: object) -> str | None:
+    """Return the title or name that a command sets."""
+    return getattr(command, "title", getattr(command, "name", None))
 
 
-def forget(room: Room[TodoState], id: str) -> bool:
-    """Discard the refused texts of an item. Return whether it had any."""
-    refused = refused_changes(room, id)
-    for change in refused:
-        room.discard(change)
-    return bool(refused)
+def _discard_needless_texts(room: Room[TodoState], failed: list[Change]) -> None:
+    """Discard the refused texts that the list has after all, or that the user has taken back."""
+    by_id: dict[str, list[Change]] = {}
+    for change in failed:
+        if (text := _text(change.command)) is not None:
+            id = getattr(change.command, "id", "")
+            todo = room.state.todos.get(id)
+            if text == (room.state.name if id == NAME else todo and todo.title):
+                room.discard(change)
+            else:
+                by_id.setdefault(id, []).append(change)
+    for changes in by_id.values():
+        is_undone = getattr(changes[0].command, "old", None) == _text(changes[-1].command)
+        if is_undone and all(_is_conflict(change.error) for change in changes):
+            for change in changes:
+                room.discard(change)
 
 
-def retry(room: Room[TodoState], id: str, title: str, old: str) -> None:
-    """Send a text instead of the refused ones. It replaces `old`, or adds a missing item."""
-    is_new = any(is_call(change.command, TodoState.add) for change in refused_changes(room, id))
-    forget(room, id)
-    if id in room.optimistic_state.todos:
-        room.do.retitle(id, title, old)
-    elif is_new:
-        room.do.add(title, id)
-    else:  # With the old id, this would do nothing if somebody restored the item first.
-        room.do.add(title)
+def _is_conflict(error: RaftError | None) -> bool:
+    return isinstance(error, Changed) or str(error) == DELETED
+
+
+def _text_note(change: Change, theirs: str | None) -> Note:
+    """Explain a refusal in terms of the current text, which may have changed again since."""
+    if not _is_conflict(change.error):
+        return Note(error=_describe(change.error))
+    if theirs is None:
+        return Note(error=DELETED)
+    if not theirs:
+        message = "Not saved: somebody else has removed the name."
+    elif isinstance(change.error, Changed):
+        message = f"{CHANGED} to “{theirs}”."
+    else:
+        message = f"Not saved: somebody else had deleted this. It is back as “{theirs}”."
+    return Note(error=message, kind="conflict")
 
 
 def _describe(error: RaftError | None) -> str:
@@ -90,4 +142,98 @@ def _describe(error: RaftError | None) -> str:
         return str(error)
     if isinstance(error, OutcomeUnknown):
         return "Perhaps not saved."
-    return "Not saved: another device has an older version of this page." if error else ""
+    return "Not saved: another device has an older version of this page."
+
+
+def _spared_items(room: Room[TodoState], failed: list[Change]) -> dict[str, Note]:
+    """Return notes for refused changes without a text, and discard those that need none."""
+    spared = room.local(_Spared)
+    if spared:
+        for change in spared.keys() - set(room.changes):
+            del spared[change]
+    notes: dict[str, Note] = {}
+    for change in failed:
+        if _text(change.command) is not None:
+            continue
+        found = _find_spared(change, room.state.todos)
+        # Items only leave this set: a later edit of another item is not why it was refused.
+        spared[change] = {id: found[id] for id in spared.get(change, found) if id in found}
+        notes |= spared[change]
+        if not spared[change]:
+            room.discard(change)
+    return notes
+
+
+def _find_spared(change: Change, todos: dict[str, Todo]) -> dict[str, Note]:
+    if not isinstance(change.error, Changed):
+        return {}
+    command: Any = change.command
+    if hasattr(command, "seen"):
+        seen = command.seen
+    else:
+        todo = todos.get(command.id)
+        seen = {command.id: Todo(command.old, todo is not None and todo.completed)}
+    completed = getattr(command, "completed", None)
+    notes = {}
+    for id, old in seen.items():
+        todo = todos.get(id, old)
+        cause = f"somebody else has changed this from “{old.title}”"
+        if completed is not None:
+            if todo.title != old.title and todo.completed != completed:
+                message = f"Not marked as {status(completed)}: {cause}."
+                notes[id] = Note(error=message, kind="mark")
+        elif todo != old:
+            if todo.title == old.title:
+                cause = f"somebody else has marked this as {status(todo.completed)}"
+            notes[id] = Note(error=f"Not deleted: {cause}.", kind="removal")
+    return notes
+
+
+def status(completed: bool) -> str:
+    """Return the page's word for whether an item is completed."""
+    return "complete" if completed else "active"
+
+
+def dismiss(room: Room[TodoState], id: str) -> None:
+    """Accept that an item was not deleted or marked."""
+    for notes in room.local(_Spared).values():
+        notes.pop(id, None)
+
+
+def dismiss_all(room: Room[TodoState], commands: Sequence[object]) -> None:
+    """Never ask about the items that these commands spare, because the user has undone them."""
+    for change in room.changes:
+        if change.command in commands:
+            room.local(_Spared)[change] = {}
+
+
+def refused_texts(room: Room[TodoState], id: str) -> list[Change]:
+    """Return the refused changes of an item's title, or of `NAME`."""
+    return [
+        change
+        for change in room.changes
+        if change.error
+        and getattr(change.command, "id", "") == id
+        and _text(change.command) is not None
+    ]
+
+
+def forget(room: Room[TodoState], id: str) -> None:
+    """Discard the refused texts of an item, or of `NAME`."""
+    for change in refused_texts(room, id):
+        room.discard(change)
+
+
+def retry(room: Room[TodoState], id: str, text: str, old: str) -> None:
+    """Send a text instead of the refused ones. It replaces `old`, or adds a missing item."""
+    refused = refused_texts(room, id)
+    if id == NAME:
+        room.do.rename(text, old)
+    elif id in room.optimistic_state.todos:
+        room.do.retitle(id, text, old)
+    elif any(is_call(change.command, TodoState.add) for change in refused):
+        room.do.add(text, id)
+    else:  # With the old id, this would do nothing if somebody restored the item first.
+        room.do.add(text)
+    for change in refused:  # Last, so that the text stays if the change cannot be queued.
+        room.discard(change)
