@@ -48,12 +48,18 @@ class _Spared(dict[Change, dict[str, Note]]):
 def review(state: TodoState, room: Room[TodoState]) -> Review:
     """Add this window's unsaved changes to `state`. Discards those that need no answer."""
     saved = room.state.todos
-    failed = [change for change in room.changes if change.error]
+    changes = room.changes
+    failed = [change for change in changes if change.error]
     refused = _spared_items(room, failed)
-    _discard_needless_texts(room, failed)
-    waiting, texts = _unsaved_texts(state, room.changes)
-    if NAME in waiting:  # or a command for many items, which has no id either
-        waiting.update(id for id, todo in state.todos.items() if todo != saved.get(id))
+    if failed:
+        _discard_needless_texts(room, failed)
+        changes = room.changes
+    # Thousands of changes may be pending, so the usual case avoids a closer look at each.
+    notes = {getattr(change.command, "id", ""): PENDING for change in changes if not change.error}
+    has_all_texts = not failed and notes.keys() <= state.todos.keys()
+    texts = {} if has_all_texts else _unsaved_texts(state, changes)
+    if NAME in notes:  # or a command for many items, which has no id either
+        notes |= {id: PENDING for id, todo in state.todos.items() if todo != saved.get(id)}
     name = ""
     if change := texts.pop(NAME, None):
         name = change.command.name
@@ -65,23 +71,19 @@ def review(state: TodoState, room: Room[TodoState]) -> Review:
         todos[id] = Todo(change.command.title, theirs is not None and theirs.completed)
         if change.error:
             note = _text_note(change, theirs.title if theirs else None)
-            refused[id] = Note(id in waiting, note.error, id not in saved, note.kind)
-    return Review(todos, dict.fromkeys(waiting, PENDING) | refused, refused, name)
+            refused[id] = Note(id in notes, note.error, id not in saved, note.kind)
+    notes |= refused
+    return Review(todos, notes, refused, name)
 
 
-def _unsaved_texts(
-    state: TodoState, changes: Sequence[Change]
-) -> tuple[set[str], dict[str, Change]]:
-    """Return the ids with pending changes, and the last change of each text that `state` lacks."""
+def _unsaved_texts(state: TodoState, changes: Sequence[Change]) -> dict[str, Change]:
+    """Return the last change of each text that `state` lacks."""
     todos = state.todos
-    waiting: set[str] = set()
     texts: dict[str, Change] = {}
     for change in changes:
         id = getattr(change.command, "id", "")
-        if change.error is None:
-            waiting.add(id)
-            if id in todos and id not in texts:  # Keep this case fast: there may be thousands.
-                continue
+        if change.error is None and id in todos and id not in texts:
+            continue
         if _text(change.command) is not None:
             if change.error or (id != NAME and id not in todos):
                 texts[id] = change
@@ -92,7 +94,7 @@ def _unsaved_texts(
         elif change.error is None and is_call(change.command, TodoState.remove_all):
             for removed in getattr(change.command, "seen", ()):
                 texts.pop(removed, None)
-    return waiting, texts
+    return texts
 
 
 def _text(command: object) -> str | None:
