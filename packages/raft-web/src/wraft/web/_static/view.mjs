@@ -273,7 +273,7 @@ function ignoreStrayClicks(root) {
 
   function isRepeated({ target, detail, timeStamp, x, y }) {
     const first = lastClick;
-    const control = target.closest("a, button");
+    const control = detail ? target.closest("a, button") : null; // A key starts no double click.
     lastClick = { row: target.closest("li, tr"), control, timeStamp, x, y };
     const isRowGone = first?.row && !first.row.isConnected;
     if (!isRowGone && (!first?.control || first.control === control)) return false;
