@@ -1,4 +1,4 @@
-"""Nothing is saved, deleted or expires while the user is in another tab.
+"""While the user is in another tab, their text is saved, and nothing is deleted or expires.
 
 Playwright keeps its own pages focused, so this browser has a window on an X display.
 """
@@ -44,12 +44,19 @@ def test_edits_and_the_offer_to_undo_wait_for_the_user(
         with in_another_tab(page):
             pass
         expect(window.edit).to_be_focused()
-        window.expect_proposed("add", "add")
+        window.expect_proposed("add", "add", "rename")
+
+        window.edit.fill("one more")
+        with in_another_tab(page):
+            pass
+        expect(window.edit).to_be_focused()
+        window.expect_proposed("add", "add", "rename", "retitle")
+        window.edit.fill("")
 
         window.control("expire_soon")
         window.new_todo.click()  # Leaving the empty field within the page does delete the item.
         with in_another_tab(page):
             page.wait_for_timeout(3500)
-            expect(window.undo).to_contain_text("Deleted “one”.")
+            expect(window.undo).to_contain_text("Deleted “one more”.")
         expect(window.undo).to_be_hidden()
         assert window.errors == []

@@ -3,7 +3,7 @@
 import asyncio
 import importlib
 from collections.abc import Callable, Collection, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 from todo import commands, unsaved
@@ -104,13 +104,27 @@ def rename(room: Room[TodoState]) -> None:
     window.name = None
 
 
-def on_leave(save: Callable[[], None]) -> h.with_event:
-    """Return a blur handler that ignores switching to another tab or program."""
+def save_name_so_far(room: Room[TodoState]) -> None:
+    """Save the name unless it is empty, and keep editing."""
+    window = room.local(Window)
+    if (name := window.name) and trim(name):
+        rename(room)
+        window.name, window.old_name = name, trim(name)
+
+
+def on_leave(finish: Callable[[], None], save_so_far: Callable[[], None]) -> h.with_event:
+    """Return a blur handler.
+
+    A user who switches to another tab or program may come back with a text to paste, or never,
+    as a phone discards hidden tabs. So the text is saved, but the editing continues.
+    """
 
     def on_blur(event: Any) -> None:
         # If only the window has lost the focus, the field remains its active element.
-        if event.target.ownerDocument.activeElement != event.target:
-            save()
+        if event.target.ownerDocument.activeElement == event.target:
+            save_so_far()
+        else:
+            finish()
 
     return h.with_event(on_blur)
 
@@ -137,9 +151,7 @@ def save_edit(room: Room[TodoState]) -> None:
         return
     id = window.edit.id
     old = window.edit.old.title
-    title = trim(window.edit.text)
-    if title != old:
-        title = " ".join(title.splitlines())  # The field wraps, but a title is one line.
+    if (title := _title_of(window.edit)) != old:
         if unsaved.refused_texts(room, id):
             if title:
                 unsaved.retry(room, id, title, window.edit.replaces)
@@ -152,6 +164,22 @@ def save_edit(room: Room[TodoState]) -> None:
         else:
             remove(room, id, old)
     window.edit = None  # Last, so that the text stays if the change cannot be queued.
+
+
+def save_edit_so_far(room: Room[TodoState]) -> None:
+    """Save the text unless it is empty or too long, and keep editing."""
+    window = room.local(Window)
+    if (edit := window.edit) is None or too_long(edit.text):
+        return
+    if (title := _title_of(edit)) not in ("", edit.old.title):
+        save_edit(room)
+        window.edit = replace(edit, old=Todo(title, edit.old.completed), replaces=title)
+
+
+def _title_of(edit: Edit) -> str:
+    title = trim(edit.text)
+    # The field wraps, but a new title is one line.
+    return title if title == edit.old.title else " ".join(title.splitlines())
 
 
 def retry(room: Room[TodoState], id: str, title: str) -> None:

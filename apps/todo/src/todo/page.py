@@ -108,7 +108,7 @@ def heading(name: str, room: Room[TodoState]) -> h.Element:
             autofocus=True,
             on_mount=lambda node: node.select(),
             on_input=set_name,
-            on_blur=actions.on_leave(save),
+            on_blur=actions.on_leave(save, partial(actions.save_name_so_far, room)),
             on_key={"Enter": save, "Escape": lambda: set_name(None)},
         )
     )
@@ -309,7 +309,7 @@ def edit_field(edit: actions.Edit, room: Room[TodoState]) -> h.Element:
         value=edit.text,
         autofocus=edit.focus,
         on_input=partial(setattr, edit, "text"),
-        on_blur=actions.on_leave(save),
+        on_blur=actions.on_leave(save, partial(actions.save_edit_so_far, room)),
         on_key={"Enter": save, "Escape": partial(setattr, room.local(Window), "edit", None)},
     )
     return h.div(field, class_="growing", data_text=edit.text)
