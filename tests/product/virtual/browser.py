@@ -242,9 +242,12 @@ class VirtualDevice(Machine):
             self.cached = self.deployed()
         return is_reachable
 
-    async def lock(self, *names: str, steal: bool = False) -> MemberLock:
+    async def lock(self, *names: str, wait: float = 0.5, steal: bool = False) -> MemberLock:
         await asyncio.sleep(0)
         name = "/".join(names)
+        for _ in range(round(wait / 0.1)):
+            if name in self._locks and not self._locks[name][0].is_dead:
+                await asyncio.sleep(0.1)
         if name in self._locks and not (owner := self._locks[name][0]).is_dead:
             if not steal:
                 raise StorageInUse("Another tab of this browser already runs this member.")
@@ -367,8 +370,8 @@ def _page() -> _Page:
     return cast("_Page", CURRENT.get())
 
 
-async def _lock_member(*names: str, steal: bool = False) -> MemberLock:
-    return await _page().device.lock(*names, steal=steal)
+async def _lock_member(*names: str, **options: Any) -> MemberLock:
+    return await _page().device.lock(*names, **options)
 
 
 class _Global:
