@@ -1,5 +1,6 @@
 """An in-memory localStorage for tests, with a quota and injectable failures."""
 
+from collections import deque
 from collections.abc import Callable
 
 from tests.fakes.indexeddb import FakeJsError
@@ -69,3 +70,40 @@ class FakeArea:
     def clear(self) -> None:
         """Remove everything without calling `before_change`, as another page might."""
         self.items.clear()
+
+
+class LaggingArea(FakeArea):
+    """One tab's cache of a shared area. The others get its changes in order, but only later.
+
+    :param tabs: the caches of all tabs, which this one joins
+    :param on_change: the `storage` event
+    """
+
+    def __init__(self, tabs: list["LaggingArea"], on_change: Callable[[], None]) -> None:
+        super().__init__()
+        self.in_flight: deque[tuple[str, str | None]] = deque()
+        self._tabs = tabs
+        self._on_change = on_change
+        tabs.append(self)
+
+    def setItem(self, key: str, value: str) -> None:
+        super().setItem(key, value)
+        self._send(key, value)
+
+    def removeItem(self, key: str) -> None:
+        super().removeItem(key)
+        self._send(key, None)
+
+    def receive(self) -> None:
+        """Apply the oldest change that is in flight."""
+        key, value = self.in_flight.popleft()
+        if value is None:
+            self.items.pop(key, None)
+        else:
+            self.items[key] = value
+        self._on_change()
+
+    def _send(self, key: str, value: str | None) -> None:
+        for tab in self._tabs:
+            if tab is not self:
+                tab.in_flight.append((key, value))

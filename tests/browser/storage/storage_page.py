@@ -179,6 +179,31 @@ async def run_suite(suite: type[Suite]) -> str:
     return json.dumps(results)
 
 
+class Handover:
+    """One tab's turn with a cluster in local storage."""
+
+    async def open(self) -> list[object]:
+        """Return the records after the checkpoint, the note, and whether any may be lost."""
+        while not hasattr(self, "storage"):
+            with suppress(StorageInUse):
+                self.storage = await LocalStorage.open("handover", CLUSTER_NAME)
+        note = localStorage.getItem("note") or None
+        journal = await self.storage.load()
+        return [[record.decode() for record in journal.records], note, journal.unclean_shutdown]
+
+    async def write(self, last: str) -> None:
+        """Write a record and a note behind a backlog of 10,000 changes."""
+        errors: asyncio.Queue[Exception | None] = asyncio.Queue()
+        self.storage.append(b"vote", errors.put_nowait, sync=True)
+        assert await errors.get() is None
+        for _ in range(5000):
+            self.storage.append(bytes(100), errors.put_nowait)
+        self.storage.checkpoint(b"all", errors.put_nowait)
+        self.storage.append(last.encode(), errors.put_nowait)
+        localStorage.setItem("note", last)
+        assert [errors.get_nowait() for _ in range(5002)] == [None] * 5002
+
+
 class Member:
     """Appends the numbers 1, 2, 3 ... to an `IndexedDbStorage`, and counts those acknowledged."""
 

@@ -61,42 +61,65 @@ class Locks:
     """The `navigator.locks` of an origin."""
 
     def __init__(self) -> None:
-        self.held: set[str] = set()
+        self.holders: dict[str, Promise] = {}
         self.callbacks: list[Proxy] = []
         self.promises: list[Promise] = []
         self.error: Exception | None = None
 
-    def request(self, name: str, options: dict[str, bool], callback: Proxy) -> Promise:
-        assert options == {"ifAvailable": True}
-        self.callbacks.append(callback)
-        self.promises.append(Promise())
-        asyncio.get_running_loop().call_soon(self.answer, name, callback, self.promises[-1])
-        return self.promises[-1]
+    @property
+    def held(self) -> set[str]:
+        return set(self.holders)
 
-    def answer(self, name: str, callback: Proxy, promise: Promise) -> None:
+    async def query(self) -> SimpleNamespace:
+        return SimpleNamespace(held=[SimpleNamespace(name=name) for name in self.holders])
+
+    def request(self, name: str, options: dict[str, Any], callback: Proxy) -> Promise:
+        self.callbacks.append(callback)
+        self.promises.append(promise := Promise())
+        asyncio.get_running_loop().call_soon(self.answer, name, options, callback, promise)
+        return promise
+
+    def answer(self, name: str, options: dict[str, Any], callback: Proxy, promise: Promise) -> None:
         if self.error is not None:
             promise.future.set_exception(self.error)
-            return
-        if name in self.held:
+        elif name not in self.holders or "steal" in options:
+            self.grant(name, callback, promise)
+        elif "ifAvailable" in options:
             assert callback(Missing()) is None
             promise.future.set_result(None)
-            return
-        self.held.add(name)
+        elif options["signal"].aborted:
+            promise.future.set_exception(FakeJsError("TimeoutError", "signal timed out"))
+        else:
+            loop = asyncio.get_running_loop()
+            loop.call_later(0.01, self.answer, name, options, callback, promise)
+
+    def grant(self, name: str, callback: Proxy, promise: Promise) -> None:
+        if name in self.holders:
+            self.holders[name].future.set_exception(FakeJsError("AbortError", "stolen"))
+        self.holders[name] = promise
         wait = callback(SimpleNamespace(name=name))
         assert isinstance(wait, Promise)
 
         def release(_: object) -> None:
-            self.held.discard(name)
+            if self.holders.get(name) is promise:
+                del self.holders[name]
             if not promise.future.done():
                 promise.future.set_result(None)
 
         wait.future.add_done_callback(release)
 
 
-def open_page(monkeypatch: pytest.MonkeyPatch, navigator: object) -> None:
-    """Install the modules of Pyodide, with this navigator."""
+def timeout_signal(milliseconds: int) -> SimpleNamespace:
+    signal = SimpleNamespace(aborted=False)
+    asyncio.get_running_loop().call_later(milliseconds / 1000, setattr, signal, "aborted", True)
+    return signal
+
+
+def open_page(monkeypatch: pytest.MonkeyPatch, navigator: object, **more: object) -> None:
+    """Install the modules of Pyodide, with this navigator and more globals."""
     js, ffi = ModuleType("js"), ModuleType("pyodide.ffi")
     vars(js).update(navigator=navigator, Promise=Promise, Object=SimpleNamespace(fromEntries=dict))
+    vars(js).update(AbortSignal=SimpleNamespace(timeout=timeout_signal), **more)
     vars(ffi).update(
         create_proxy=Proxy, to_js=lambda value, *, dict_converter: dict_converter(value)
     )
@@ -120,7 +143,7 @@ async def settled() -> None:
 async def test_one_tab_at_a_time_holds_the_lock_of_a_member(locks: Locks) -> None:
     lock = await lock_member(APP, CLUSTER, MEMBER)
     with pytest.raises(StorageInUse, match="Another tab of this browser already runs"):
-        await lock_member(APP, CLUSTER, MEMBER)
+        await lock_member(APP, CLUSTER, MEMBER, wait=0.01)
     assert locks.held == {PREFIX} == {lock.name}
     lock.release()
     lock.release()
@@ -169,3 +192,12 @@ async def test_a_cancelled_request_holds_no_lock(locks: Locks) -> None:
     await settled()
     assert len(locks.callbacks) == 1
     assert locks.held == set()
+
+
+async def test_a_lock_is_awaited_until_its_holder_releases_it(locks: Locks) -> None:
+    first = await lock_member(APP, CLUSTER, MEMBER)
+    second = asyncio.ensure_future(lock_member(APP, CLUSTER, MEMBER, wait=60))
+    await settled()
+    assert not second.done()
+    first.release()
+    assert locks.held == {(await second).name}

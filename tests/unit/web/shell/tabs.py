@@ -134,25 +134,24 @@ class Tabs:
         self.area, self.databases, self.network = FakeArea(), FakeIndexedDb(), MemoryNetwork()
         self.all: list[Tab] = []
         self.releases_late = False
-        """Whether a released lock stays taken until the next request for it has been refused."""
+        """Whether a released lock stays taken for a moment."""
         self._locks: dict[tuple[str, ...], MemberLock] = {}
-        self._releasing: set[tuple[str, ...]] = set()
 
-    async def lock(self, *names: str, steal: bool = False) -> MemberLock:
-        def release() -> None:
+    async def lock(self, *names: str, wait: float = 0.5, steal: bool = False) -> MemberLock:
+        def free() -> None:
             if self._locks.get(names) is lock:
                 del self._locks[names]
-                if self.releases_late:
-                    self._releasing.add(names)
 
+        loop = asyncio.get_running_loop()
+        deadline = loop.time() + wait
         await asyncio.sleep(0)
-        if names in self._releasing:
-            self._releasing.remove(names)
-            raise StorageInUse("the browser has not freed the lock yet")
+        while names in self._locks and loop.time() < deadline:  # noqa: ASYNC110
+            await asyncio.sleep(0.01)
         if names in self._locks:
             if not steal:
                 raise StorageInUse("another tab has the lock")
             self._locks[names].on_stolen()
+        release = partial(loop.call_later, 0.05, free) if self.releases_late else free
         lock = self._locks[names] = MemberLock("", release)
         return lock
 

@@ -4,16 +4,16 @@
 """
 
 from wraft.storage.localstorage._area import QUOTA, Area, keys_under, local_area
+from wraft.storage.localstorage._handover import lock_member
 from wraft.storage.localstorage._storage import LocalStorage
 from wraft.storage.localstorage._stored_clusters import (
-    MemberLock,
     clear,
     clusters,
     find_member,
     free_units,
-    lock_member,
     usage,
 )
+from wraft.storage.localstorage._web_locks import MemberLock
 
 __all__ = [
     "QUOTA",

@@ -30,7 +30,7 @@ from enum import Enum
 from msgspec import Struct
 
 from wraft.core import Journal, StorageError
-from wraft.core.errors import JournalDamaged, StorageFull, StorageInUse
+from wraft.core.errors import JournalDamaged, StorageFull
 from wraft.storage import indexeddb
 from wraft.storage.indexeddb import Browser
 from wraft.storage.indexeddb.unstable import (
@@ -41,7 +41,9 @@ from wraft.storage.indexeddb.unstable import (
 )
 from wraft.storage.localstorage import _stored_clusters as stored_clusters
 from wraft.storage.localstorage._area import QUOTA, Area, local_area
+from wraft.storage.localstorage._handover import lock_member
 from wraft.storage.localstorage._unsynced import Done, UnsyncedJournal
+from wraft.storage.localstorage._web_locks import on_page_hide
 
 _MAX_STEP = 2**32
 """The number of an incarnation is the last one plus a random step up to this."""
@@ -111,26 +113,21 @@ class LocalStorage:
         :param cluster_name: 16 hexadecimal digits that identify the cluster
         :raises StorageError: another tab has it open (`StorageInUse`), or the browser refuses
         """
-        import js  # noqa: PLC0415  exists only inside Pyodide
-        from pyodide.ffi import create_proxy  # noqa: PLC0415  likewise
-
         area = local_area()
         browser = indexeddb.this_browser()
-        # The lock is named after the cluster, or two tabs could each create a member.
-        try:
-            lock = await stored_clusters.lock_member(app, cluster_name, cluster_name)
-        except StorageInUse:
-            await asyncio.sleep(0.5)  # The browser frees a released lock asynchronously.
-            lock = await stored_clusters.lock_member(app, cluster_name, cluster_name)
+        storage: LocalStorage | None = None
+
+        def stop() -> None:
+            if storage is not None:
+                storage.stop()
+
         with ExitStack() as cleanup:
+            on_page_hide(cleanup, stop)  # before the lock's listener, which must be the last writer
+            # The lock is named after the cluster, or two tabs could each create a member.
+            lock = await lock_member(app, cluster_name, cluster_name)
             cleanup.callback(lock.release)
             member = await stored_clusters.find_member(area, browser, app, cluster_name)
             storage = cls(area, browser, app, cluster_name, member or secrets.token_hex(8))
-            for _ in range(2):  # Firefox may abort the first listener of a closing tab.
-                listener = create_proxy(lambda _event: storage.stop())
-                js.addEventListener("pagehide", listener)
-                cleanup.callback(listener.destroy)
-                cleanup.callback(js.removeEventListener, "pagehide", listener)
             storage._cleanup = cleanup.pop_all()
         return storage
 

@@ -1,22 +1,17 @@
-"""Finds, measures, locks and removes the journals of this package in a browser.
+"""Finds, measures and removes the journals of this package in a browser.
 
 Except for `units_at`, each function that takes an area reads all keys of the origin, which takes
 about 3 microseconds per key.
 """
 
-import asyncio
-from collections.abc import Callable, Iterable
-from typing import Any
+from collections.abc import Iterable
 
-from wraft.core import StorageError
-from wraft.core.errors import StorageInUse
 from wraft.storage import indexeddb
 from wraft.storage.indexeddb import Browser
 from wraft.storage.indexeddb.unstable import (
     SYNCED,
     app_prefix,
     cluster_prefix,
-    journal_prefix,
     only_member,
 )
 from wraft.storage.localstorage._area import QUOTA, Area, code_units, keys_under
@@ -115,101 +110,3 @@ def _journals(keys: Iterable[str]) -> dict[str, set[str]]:
 def _are_orphans(names: set[str]) -> bool:
     """Whether these keys include neither an owner, nor a checkpoint, nor the first record."""
     return names.isdisjoint({OWNER, CHECKPOINT, record_name(1)})
-
-
-# --- one tab for each member ---------------------------------------------------------------------
-
-
-class MemberLock:
-    """The Web Lock of a member, held until `release` or until the tab closes.
-
-    Deleting this object does not release the lock.
-    """
-
-    def __init__(self, name: str, release: Callable[[], Any]) -> None:
-        self.name = name
-        self.on_stolen: Callable[[], object] = lambda: None
-        """Called when another tab has stolen the lock. A frozen tab finds out when it thaws."""
-        self._release = release
-
-    def release(self) -> None:
-        """Release the lock. Idempotent. Other tabs can take it a moment later."""
-        self._release()
-
-
-async def lock_member(
-    app: str, cluster_name: str, member: str, *, steal: bool = False
-) -> MemberLock:
-    """Lock a member for this tab. Call this before loading its journal.
-
-    :param member: its id, or `cluster_name` for the lock that `LocalStorage.open` and pages take,
-        which does not depend on the member
-    :param steal: take the lock from the tab that holds it. That tab may briefly continue to write;
-        `IndexedDbStorage` reliably rejects such writes, but `LocalStorage` does not
-    :raises StorageInUse: another tab of this browser has the lock
-    :raises StorageError: the browser has no Web Locks for this page
-    :raises InvalidConfig: the app's name, the cluster's name or the member's id is invalid
-    """
-    from js import navigator  # noqa: PLC0415 - it exists only inside Pyodide
-
-    name = journal_prefix(app, cluster_name, member)
-    locks: Any = getattr(navigator, "locks", None)
-    if not hasattr(locks, "request"):
-        raise StorageError(
-            "This page cannot ensure that only one tab runs this member, because browsers offer "
-            "Web Locks only over https and on localhost. Open the page at such an address, or in "
-            "another browser."
-        )
-    answer, lock = _request_lock(locks, name, "steal" if steal else "ifAvailable")
-    try:
-        is_available = await answer
-    except asyncio.CancelledError:
-        # The browser may still grant the lock later, and must then get it back immediately.
-        lock.release()
-        raise
-    if not is_available:
-        raise StorageInUse(
-            "Another tab of this browser already runs this member. Use that tab, or close it and "
-            "reload this one. A second member needs another host name, browser or profile."
-        )
-    return lock
-
-
-def _request_lock(locks: Any, name: str, option: str) -> tuple[asyncio.Future[bool], MemberLock]:
-    """Request a lock. Return whether it is available, and the lock."""
-    from js import Object, Promise  # noqa: PLC0415 - these exist only inside Pyodide
-    from pyodide.ffi import create_proxy, to_js  # noqa: PLC0415 - likewise
-
-    answer: asyncio.Future[bool] = asyncio.get_running_loop().create_future()
-    # The browser holds the lock until this promise is resolved.
-    end = Promise.withResolvers()
-    held = MemberLock(name, end.resolve)
-
-    def granted(lock: Any) -> Any:
-        if not answer.done():
-            answer.set_result(bool(lock))
-        return end.promise if lock else None
-
-    callback = create_proxy(granted)
-
-    def released(_: Any) -> None:
-        callback.destroy()
-
-    def report_theft() -> None:
-        held.on_stolen()
-
-    def failed(error: Any) -> None:
-        callback.destroy()
-        if not answer.done():
-            answer.set_exception(
-                StorageError(
-                    f"The browser refuses this page its Web Locks ({error}), which ensure that "
-                    "only one tab runs this member. Allow this site to store data, then reload."
-                )
-            )
-        else:  # Deferred, so that a caller who is just acquiring the lock can set the callback.
-            answer.get_loop().call_soon(report_theft)
-
-    options = to_js({option: True}, dict_converter=Object.fromEntries)
-    locks.request(name, options, callback).then(released, failed)
-    return answer, held

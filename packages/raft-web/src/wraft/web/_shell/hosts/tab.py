@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import asynccontextmanager, closing, suppress
+from contextlib import ExitStack, asynccontextmanager, closing, suppress
 from enum import Enum, auto
 from functools import partial
 from typing import Any, Final
@@ -220,10 +220,11 @@ class Tab:
 _FIRST: Final = "0" * 16
 """The lock has the form of a member's, and no cluster has this name."""
 _RELEASE: Final = "release"
-_ATTEMPTS: Final = 50
-_ATTEMPTS_BEFORE_STEALING: Final = 20
-_INTERVAL: Final = 0.1
-"""Seconds between two attempts. The other tab needs a moment to store everything."""
+_LOCK_TIMEOUT: Final = 5.0
+"""Seconds to wait for another tab, which needs a moment to store everything."""
+_STEAL_AFTER: Final = 2.0  # seconds
+_REQUEST_INTERVAL: Final = 0.1
+"""Seconds between two requests to stop. A tab ignores them until its member has started."""
 
 
 class OtherTabs:
@@ -245,20 +246,24 @@ class OtherTabs:
 
         :raises StorageInUse: another tab has it
         """
-        # A lock that was just released is free a moment later.
-        return await _lock_soon(self._names, attempts=2) or await lock_member(*self._names)
+        return await lock_member(*self._names)
 
     async def take_over(self) -> MemberLock:
         """Lock the cluster for this tab. If another tab has it, ask that one to stop.
 
         :raises StorageInUse: it does not stop, for example if frozen, and stealing is not safe
         """
-        for _ in range(_ATTEMPTS_BEFORE_STEALING if self._may_steal else _ATTEMPTS):
-            with suppress(StorageInUse):
-                return await lock_member(*self._names)
+        asking = asyncio.ensure_future(self._ask_to_stop())
+        try:
+            wait = _STEAL_AFTER if self._may_steal else _LOCK_TIMEOUT
+            return await lock_member(*self._names, wait=wait, steal=self._may_steal)
+        finally:
+            asking.cancel()
+
+    async def _ask_to_stop(self) -> None:
+        while True:
             self._channel.postMessage(_RELEASE)
-            await asyncio.sleep(_INTERVAL)
-        return await lock_member(*self._names, steal=self._may_steal)
+            await asyncio.sleep(_REQUEST_INTERVAL)
 
     def close(self) -> None:
         """Stop listening to the other tabs."""
@@ -284,18 +289,8 @@ async def last_used(app: str) -> AsyncIterator[tuple[Bookmark | None, Callable[[
 
     :returns: the `last_bookmark`, and a function that lets the other tabs continue
     """
-    lock = await _lock_soon((app, _FIRST, _FIRST))
-    release = lock.release if lock else lambda: None
-    try:
-        yield last_bookmark(local_area(), app), release
-    finally:
-        release()
-
-
-async def _lock_soon(names: tuple[str, str, str], attempts: int = _ATTEMPTS) -> MemberLock | None:
-    for _ in range(attempts):
-        try:
-            return await lock_member(*names)
-        except StorageInUse:
-            await asyncio.sleep(_INTERVAL)
-    return None
+    with ExitStack() as cleanup:
+        with suppress(StorageInUse):  # A frozen tab must not keep this one from opening.
+            lock = await lock_member(app, _FIRST, _FIRST, wait=_LOCK_TIMEOUT)
+            cleanup.callback(lock.release)
+        yield last_bookmark(local_area(), app), cleanup.close
