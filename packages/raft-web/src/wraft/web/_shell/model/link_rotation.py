@@ -24,8 +24,8 @@ import asyncio
 import hmac
 import re
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Mapping
-from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
+from collections.abc import Awaitable, Callable, Coroutine, Mapping
+from contextlib import AbstractAsyncContextManager, suppress
 from itertools import filterfalse
 from typing import TYPE_CHECKING, Any, Final, Literal
 
@@ -66,14 +66,6 @@ _SETTLE_DELAY: Final = 0.3
 """Seconds. Long enough for a member to persist its commit index, and for a leader to send it."""
 _RETRY_INTERVAL: Final = 20.0
 """Seconds between two attempts at step 4."""
-
-
-@asynccontextmanager
-async def _lock_again(store: ClusterStore, evict: Evict) -> AsyncIterator[None]:
-    """Like `store.lock`, but wait for a lock that was just released, which browsers free later."""
-    async with evict(store):
-        await store.recover()
-        yield
 
 
 def _secret_of(key: str) -> str:
@@ -430,13 +422,13 @@ class LinkRotation:
                     if not self._has_adopted(old):
                         await self._adopt(old)
 
-    def add_left_behind(self, evict: Evict) -> None:
+    def add_left_behind(self) -> None:
         """Take over the pending changes of `left_behind`. Call `adopt_left_behind` first."""
-        self._restart(lambda: self._take_left_behind(evict))
+        self._restart(self._take_left_behind)
 
-    async def _take_left_behind(self, evict: Evict) -> None:
+    async def _take_left_behind(self) -> None:
         for old in self.left_behind:
-            await self._move_changes(old, self._store, _lock_again(old, evict))
+            await self._move_changes(old, self._store, old.lock())
             if _secret_of(old.key) in self.notes.earlier:  # The group may yet choose a fork.
                 old.move_to(self._store)
 

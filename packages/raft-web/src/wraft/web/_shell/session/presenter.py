@@ -431,7 +431,7 @@ class Presenter:
             return
         self.poll()  # It retires the versions that have nothing to add, and updates the banner.
         if not self._facts().has_old_version:
-            self.rotation.add_left_behind(self._evict)
+            self.rotation.add_left_behind()
 
     def _show_owner_link(self) -> None:
         self.room.ownership.dismiss_notice()
