@@ -1,5 +1,6 @@
 """An in-memory localStorage for tests, with a quota and injectable failures."""
 
+import re
 from collections import deque
 from collections.abc import Callable
 
@@ -15,7 +16,7 @@ class Missing:
 
 
 class FakeArea:
-    """Has the methods of `window.localStorage`, and counts code units as browsers do.
+    """Has the methods of `window.localStorage`, and counts code units as Chromium does.
 
     :param quota: code units, keys included. A test can change it at any time
     :param before_change: called before each `setItem` with ("set", key), and before each
@@ -29,6 +30,9 @@ class FakeArea:
         self.before_change = before_change
         self.items: dict[str, str] = {}
 
+    def size_of(self, text: str) -> int:
+        return code_units(text)
+
     @property
     def length(self) -> int:
         return len(self.items)
@@ -36,7 +40,7 @@ class FakeArea:
     @property
     def used(self) -> int:
         """The code units of all keys and values."""
-        return sum(code_units(key) + code_units(value) for key, value in self.items.items())
+        return sum(self.size_of(key) + self.size_of(value) for key, value in self.items.items())
 
     def key(self, index: int) -> str | Missing:
         """Return a key by its index. The order is arbitrary."""
@@ -53,7 +57,8 @@ class FakeArea:
         if self.before_change is not None:
             self.before_change("set", key)
         old = self.items.get(key)
-        growth = code_units(value) - (code_units(old) if old is not None else -code_units(key))
+        size_of = self.size_of
+        growth = size_of(value) - (size_of(old) if old is not None else -size_of(key))
         if growth > 0 and self.used + growth > self.quota:
             raise FakeJsError(
                 "QuotaExceededError", f"Setting the value of '{key}' exceeded the quota."
@@ -70,6 +75,13 @@ class FakeArea:
     def clear(self) -> None:
         """Remove everything without calling `before_change`, as another page might."""
         self.items.clear()
+
+
+class WebKitArea(FakeArea):
+    """Counts bytes, like `String::sizeInBytes` in WebKit's `SQLiteStorageArea`."""
+
+    def size_of(self, text: str) -> int:
+        return code_units(text) * (2 if re.search("[^\x00-\xff]", text) else 1)
 
 
 class LaggingArea(FakeArea):

@@ -5,6 +5,7 @@ import json
 import random
 import secrets
 import traceback
+from bisect import bisect
 from contextlib import suppress
 from unittest import SkipTest
 
@@ -177,6 +178,38 @@ async def run_suite(suite: type[Suite]) -> str:
             results[name] = traceback.format_exc()
         await test.teardown()
     return json.dumps(results)
+
+
+async def measure_space() -> list[int]:
+    """Return the free space that a journal reports, and the size of the largest item that fits."""
+    localStorage.clear()
+    localStorage.setItem("theirs", "€" + "x" * 300_000)
+    storage = await LocalStorage.open("space", CLUSTER_NAME)
+    await storage.load()
+    errors: list[Exception | None] = []
+    for _ in range(10):
+        storage.append(bytes(range(256)) * 200, errors.append)
+    storage.append(bytes(range(256)) * 2000, errors.append)
+    sizes = range(2 * storage.quota)
+    largest = bisect(sizes, False, key=lambda size: not storage.can_store_checkpoint(size)) - 1
+    storage.checkpoint(b"\xff" * largest, errors.append)
+    storage.checkpoint(b"\xff" * 2_000_000, errors.append)
+    for size in 1, 200, 2000:
+        storage.append(bytes(range(256)) * size, errors.append)
+    assert errors == [None] * 16, errors
+
+    def is_refused(size: int) -> bool:
+        try:
+            localStorage.setItem("x", "x" * size)
+        except Exception:  # noqa: BLE001  JsException exists only inside Pyodide
+            return True
+        localStorage.removeItem("x")
+        return False
+
+    found = [storage.free_space(), bisect(sizes, False, key=is_refused)]
+    await storage.close()
+    localStorage.clear()
+    return found
 
 
 class Handover:

@@ -3,7 +3,7 @@
 `LocalStorage.open` is all that a page needs. The other functions manage what is stored.
 """
 
-from wraft.storage.localstorage._area import QUOTA, Area, keys_under, local_area
+from wraft.storage.localstorage._area import QUOTA, Area, is_webkit, keys_under, local_area
 from wraft.storage.localstorage._handover import lock_member
 from wraft.storage.localstorage._storage import LocalStorage
 from wraft.storage.localstorage._stored_clusters import (
@@ -24,6 +24,7 @@ __all__ = [
     "clusters",
     "find_member",
     "free_units",
+    "is_webkit",
     "keys_under",
     "local_area",
     "lock_member",

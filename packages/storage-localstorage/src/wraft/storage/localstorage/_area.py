@@ -2,12 +2,17 @@
 
 # ruff: noqa: N802  (the names are JavaScript's)
 
+from functools import cache
 from typing import Any, Protocol
 
 from wraft.core.errors import StorageFailed
 
 QUOTA = 5_242_880
-"""The per-origin limit of Chromium and Firefox, in UTF-16 code units, including keys."""
+"""The per-origin limit, including keys, in *units*.
+
+In Chromium and Firefox, a unit is a UTF-16 code unit. In WebKit it is a byte, and a string with any
+character above U+00FF takes two for each code unit.
+"""
 
 
 class Area(Protocol):
@@ -67,3 +72,33 @@ def code_units(text: str) -> int:
     if text.isascii():
         return len(text)
     return len(text.encode("utf-16-le", "surrogatepass")) // 2
+
+
+def units(text: str) -> int:
+    """Return how much of the `QUOTA` a key or a value takes in this browser."""
+    if text.isascii():
+        return len(text)
+    try:
+        return len(text.encode("latin-1"))
+    except UnicodeEncodeError:
+        return wide_units(code_units(text))
+
+
+def wide_units(length: int) -> int:
+    """Return the `units` of `length` code units, of which at least one is above U+00FF."""
+    return 2 * length if _counts_bytes() else length
+
+
+def is_webkit(user_agent: str) -> bool:
+    """Whether this is Safari, another browser on iOS, or another one with their engine."""
+    # Chromium still names the version of WebKit from which it was forked.
+    return "AppleWebKit/" in user_agent and "AppleWebKit/537.36" not in user_agent
+
+
+@cache
+def _counts_bytes() -> bool:
+    try:
+        from js import navigator  # noqa: PLC0415  exists only inside Pyodide
+    except ImportError:
+        return False
+    return is_webkit(str(navigator.userAgent))

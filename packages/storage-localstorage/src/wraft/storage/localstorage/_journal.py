@@ -13,7 +13,7 @@ from msgspec import Struct
 
 from wraft.core import Journal
 from wraft.core.errors import JournalDamaged, UnsupportedVersion
-from wraft.storage.localstorage._area import Area, code_units, keys_under
+from wraft.storage.localstorage._area import Area, keys_under, units
 
 FORMAT = "1"
 """The version of this layout, the first word of the owner key's value."""
@@ -39,7 +39,7 @@ class StoredJournal(Struct):
     superseded: list[str]
     """Keys of records that the checkpoint replaced, but that a crash left behind."""
     used: int
-    """Code units of checkpoint and records, with their keys."""
+    """Units of checkpoint and records, with their keys."""
     checkpoint_units: int
     """The part of `used` that belongs to the checkpoint."""
     packed_units: int
@@ -77,7 +77,7 @@ def read_journal(area: Area, prefix: str) -> StoredJournal:
         key = prefix + record_name(sequence)
         value = get(key)
         records.append(decode_record(key, value))
-        size = code_units(value)
+        size = units(value)
         used += len(key) + size
         in_packed += size if is_packed(value) else 0
     last = covers + len(sequences)
@@ -144,7 +144,7 @@ def _read_checkpoint(area: Area, prefix: str) -> tuple[int, bytes, int]:
     content = value[DIGITS:]
     if len(covers) != DIGITS or not covers.isascii() or not covers.isdigit() or not content:
         raise _damaged(key, "its value is not a checkpoint")
-    return int(covers), decode_record(key, content), len(key) + code_units(value)
+    return int(covers), decode_record(key, content), len(key) + units(value)
 
 
 def _check_sequences(prefix: str, names: set[str], covers: int) -> list[int]:
@@ -196,6 +196,7 @@ def sequence_of(name: str) -> int:
 # A string is either plain, with one byte per code unit, or packed, with two. A packed string starts
 # with a code unit above 255, which tells the two apart. Packing halves the size but is several
 # times slower in Python, so checkpoints are packed, and records only to make room for one.
+# In WebKit, which counts bytes, packing saves nothing.
 
 _EVEN = "\u0100"
 _ODD = "\u0101"

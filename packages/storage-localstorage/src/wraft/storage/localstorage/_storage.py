@@ -75,7 +75,7 @@ class LocalStorage:
     """A window may close at any time; see `wraft.core.Config.voter_priority`."""
 
     quota = QUOTA
-    """Code units that local storage has for the whole site."""
+    """Units that local storage has for the whole site."""
 
     def __init__(
         self,
@@ -133,7 +133,7 @@ class LocalStorage:
 
     @property
     def used(self) -> int:
-        """Code units of local storage that the journal takes."""
+        """Units of local storage that the journal takes."""
         return self._journal.used
 
     async def load(self) -> Journal:

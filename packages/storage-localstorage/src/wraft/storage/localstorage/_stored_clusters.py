@@ -14,17 +14,17 @@ from wraft.storage.indexeddb.unstable import (
     cluster_prefix,
     only_member,
 )
-from wraft.storage.localstorage._area import QUOTA, Area, code_units, keys_under
+from wraft.storage.localstorage._area import QUOTA, Area, keys_under, units
 from wraft.storage.localstorage._journal import CHECKPOINT, OWNER, record_name, sequence_of
 
 
 def usage(area: Area, prefix: str) -> int:
-    """Return the code units of all keys that start with `prefix`, and of their values."""
+    """Return how much of the `QUOTA` the keys that start with `prefix` take, with their values."""
     return sum(units_at(area, key) for key in keys_under(area, prefix))
 
 
 def free_units(area: Area, app: str, cluster_name: str, used: int) -> int:
-    """Return the code units that are free if this cluster uses `used`.
+    """Return how much of the `QUOTA` is free if this cluster uses `used`.
 
     Reads no values of this cluster.
     """
@@ -32,7 +32,7 @@ def free_units(area: Area, app: str, cluster_name: str, used: int) -> int:
 
 
 def units_of_others(area: Area, prefix: str) -> int:
-    """Return the code units of the keys that do not start with `prefix`.
+    """Return the units of the keys that do not start with `prefix`.
 
     Reads no values under `prefix`: a journal of a megabyte would take about 30 milliseconds.
     """
@@ -40,9 +40,9 @@ def units_of_others(area: Area, prefix: str) -> int:
 
 
 def units_at(area: Area, key: str) -> int:
-    """Return the code units of a key and its value."""
+    """Return the units of a key and its value."""
     value = area.getItem(key)
-    return code_units(key) + (code_units(value) if isinstance(value, str) else 0)
+    return units(key) + (units(value) if isinstance(value, str) else 0)
 
 
 async def find_member(area: Area, browser: Browser, app: str, cluster_name: str) -> str | None:

@@ -20,7 +20,7 @@ from typing import Any, Final
 from wraft.core import StorageError
 from wraft.core.errors import StorageFull
 from wraft.storage.indexeddb.unstable import storage_error
-from wraft.storage.localstorage._area import QUOTA, Area
+from wraft.storage.localstorage._area import QUOTA, Area, wide_units
 from wraft.storage.localstorage._journal import (
     CHECKPOINT,
     DIGITS,
@@ -42,7 +42,7 @@ from wraft.storage.localstorage._stored_clusters import units_of_others
 Done = Callable[[Exception | None], None]
 
 _MEASURE_EVERY = 1024 * 1024
-"""Code units written between measurements of the origin, each of which reads all its keys."""
+"""Units written between measurements of the origin, each of which reads all its keys."""
 
 
 class UnsyncedJournal:
@@ -54,7 +54,7 @@ class UnsyncedJournal:
 
     _records: "Records"  # exists after `load`
     used: int
-    """The journal's size in code units, including keys."""
+    """The journal's size in units of the `QUOTA`, including keys."""
 
     def __init__(self, area: Area, prefix: str) -> None:
         self._area = area
@@ -69,7 +69,7 @@ class UnsyncedJournal:
         self._first, self._last = 1, 0
         self.used = self._checkpoint_units = self._packed_units = 0
         self._others: int | None = None
-        """Code units of all other keys of the origin."""
+        """Units of all other keys of the origin."""
         self._measured_at = 0
         self._fresh = True
         self.error: Exception | None = StorageError("The journal is not loaded yet.")
@@ -167,14 +167,14 @@ class UnsyncedJournal:
     def can_store_checkpoint(self, size: int) -> bool:
         """Whether a checkpoint of `size` bytes can replace the last one, if records are packed.
 
-        A packed record needs its key, and half of its bytes plus two code units.
+        A packed record needs its key, and a code unit for every two bytes, plus two.
         """
         owner = len(self._owner_key) + len(self._token)
         fixed = (self._last - self._first + 1) * (self._key_units + 4)
         plain = self.used - self._checkpoint_units - self._packed_units
         packable = max(plain - owner - fixed, 0)
-        needed = len(self._prefix + CHECKPOINT) + DIGITS + packed_length(size)
-        return needed <= self.free_space() + self._checkpoint_units + packable // 2
+        gain = max(packable - wide_units((packable + 1) // 2), 0)
+        return self._units_of_checkpoint(size) <= self.free_space() + self._checkpoint_units + gain
 
     def shut_down(self, marker: str | None, error: Exception | None = None) -> None:
         """Store a clean-shutdown marker, and make every later write fail.
@@ -201,9 +201,12 @@ class UnsyncedJournal:
         self._fresh = False
         self.error = StorageError("The journal is closed. Make a new storage and load it.")
 
+    def _units_of_checkpoint(self, size: int) -> int:
+        return len(self._prefix + CHECKPOINT) + wide_units(DIGITS + packed_length(size))
+
     def _put_checkpoint(self, value: str, size: int) -> None:
         key = self._prefix + CHECKPOINT
-        units = len(key) + DIGITS + packed_length(size)
+        units = self._units_of_checkpoint(size)
         try:
             self._set(key, value)
         except Exception as error:
@@ -215,18 +218,19 @@ class UnsyncedJournal:
         self._checkpoint_units = units
 
     def _pack_records(self, wanted: int) -> None:
-        """Pack records until `wanted` code units are free, or all records are packed."""
+        """Pack records until `wanted` units are free, or all records are packed."""
         for sequence in range(self._first, self._last + 1):
             if wanted <= 0:
                 return
             key = self._prefix + record_name(sequence)
             value = self._get(key)
             record = decode_record(key, value)
-            gain = len(record) - packed_length(len(record))
+            packed_units = wide_units(packed_length(len(record)))
+            gain = len(record) - packed_units
             if gain > 0 and not is_packed(value):
                 self._set(key, pack(record))
                 self.used -= gain
-                self._packed_units += packed_length(len(record))
+                self._packed_units += packed_units
                 wanted -= gain
 
     def _remove_replaced(self) -> None:
