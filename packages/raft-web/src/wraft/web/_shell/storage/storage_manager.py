@@ -3,11 +3,16 @@
 A browser may evict a site's data when the disk is full, unless `navigator.storage.persist()` has
 succeeded. Some browsers prompt the user for this, so the page requests it on a click, and not again
 once the user has answered.
+
+WebKit also deletes a site's data after seven days of use without a visit, unless the page runs from
+the Home Screen or the Dock. It refuses `persist()` to every site to which that applies.
 """
 
 from __future__ import annotations
 
 from typing import Any, NamedTuple
+
+from wraft.storage.localstorage import is_webkit
 
 
 class StorageEstimate(NamedTuple):
@@ -16,6 +21,12 @@ class StorageEstimate(NamedTuple):
     persisted: bool | None = None  # the browser promised to keep the data
     usage: int | None = None  # bytes of this site, roughly
     quota: int | None = None  # bytes that this site may use
+
+
+def may_expire(navigator: Any, estimate: StorageEstimate) -> bool:
+    """Whether the browser deletes this site's data when the user stays away."""
+    is_exempt = estimate.persisted or getattr(navigator, "standalone", False)
+    return is_webkit(str(navigator.userAgent)) and not is_exempt
 
 
 class StorageManager:
@@ -29,6 +40,8 @@ class StorageManager:
         self._manager = manager
         self._permissions = permissions
         self.estimate = StorageEstimate()
+        self.has_data_to_keep = False
+        """Whether this page has called `request_persistence`."""
 
     async def refresh(self) -> None:
         """Update `estimate`."""
@@ -45,6 +58,7 @@ class StorageManager:
 
         :param descriptor: `{name: "persistent-storage"}`, as a JavaScript object
         """
+        self.has_data_to_keep = True
         if await self._call("persisted") or await self._is_denied(descriptor):
             return
         await self._call("persist")

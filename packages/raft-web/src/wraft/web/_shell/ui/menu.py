@@ -13,6 +13,7 @@ from wraft.transport.common import Durability
 from wraft.web import html as h
 from wraft.web._shell.model.lost_majority import MajorityWatch, needs_new_cluster
 from wraft.web._shell.storage.cluster_store import is_partly_unreadable
+from wraft.web._shell.storage.storage_manager import may_expire
 from wraft.web._shell.ui.bar import Actions
 from wraft.web._shell.ui.members import member_list, removal_question, remove_member
 from wraft.web._shell.ui.messages import Question, button
@@ -171,14 +172,17 @@ class Menu:
         estimate = self._document.storage_manager.estimate
         keep = button("Ask the browser to keep the data", "keep", document.request_persistence)
         members = member_list(status, self._with_names, self._in_flight, self._ask_to_remove)
-        promise = "promise", "May be cleared", _PERSISTED[estimate.persisted]
+        expires = may_expire(document.window.navigator, estimate)
+        can_ask = estimate.persisted is False and not expires  # WebKit would refuse.
+        cleared = _EXPIRES if expires else _PERSISTED[estimate.persisted]
+        promise = "promise", "May be cleared", cleared
         rows = h.dl(
             (h.dt(label), h.dd(str(value), data_testid=name))
             for name, label, value in (*facts, promise)
         )
         return h.div(
             self.majority.offers and self._offer(status),
-            h.div(entries, estimate.persisted is False and keep, class_="entries"),
+            h.div(entries, can_ask and keep, class_="entries"),
             h.details(
                 h.summary("For developers", data_testid="developers"),
                 h.div(h.div(members), h.div(h.h2("Raft and storage"), rows), class_="columns"),
@@ -294,6 +298,7 @@ _PERSISTED: Final = {
     False: "by the browser, when its disk is full",
     None: "this browser does not say",
 }
+_EXPIRES: Final = "by the browser, after 7 days of use without a visit, or when its disk is full"
 
 Row = tuple[str, str, object]
 """A `data-testid`, a label and a value."""
