@@ -106,6 +106,7 @@ def test_a_list_made_in_webkit_is_shared_through_a_keeper(
     ann.type("Milk")
     ann.click("invite")
     ann.expect("saving", "Saved on a server.")
+    ann.expect("expiry-notice", "Keep your owner link to get it and your rights back.")
     world.link = ann.link()
     ann.close()
 

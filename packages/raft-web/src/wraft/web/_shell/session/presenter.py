@@ -20,6 +20,7 @@ from wraft.web._shell.model.link_rotation import LinkRotation, has_newer_link
 from wraft.web._shell.storage.cluster_store import MAX_TITLE, Evict, has_data
 from wraft.web._shell.ui import connection
 from wraft.web._shell.ui.bar import Actions, banners_view, bar_view, opening_view
+from wraft.web._shell.ui.expiry_notice import ExpiryNotice
 from wraft.web._shell.ui.invite import Invitation
 from wraft.web._shell.ui.menu import AfterStop, Menu, status_rows
 from wraft.web._shell.ui.messages import Question, button
@@ -101,6 +102,7 @@ class Presenter:
         room.open_menu = self.menu.open
         self._opens_links = bool(document.settings.entry) and not document.settings.is_demo
         """False with `join` and in the demo, whose pages open no restored version or owner link."""
+        self._expiry = ExpiryNotice(document, store, room.ownership, opens_links=self._opens_links)
         self._deletions = Deletions(lambda: node.host.contents, earlier_versions.daily.keep)
         self._last_status: Status | None = None
         self._searching = Stopwatch()
@@ -278,6 +280,7 @@ class Presenter:
         if facts.has_pending and screen.saving != self.room.saving:
             self.room.pending.report_now()
             screen = decide(facts._replace(is_slow=True))
+        screen = screen._replace(banners=self._expiry.add_to(screen.banners, facts))
         if screen.saving != self.room.saving:
             self.room.saving = screen.saving
             self.room.refresh()
@@ -408,6 +411,8 @@ class Presenter:
             "dismiss-mismatch": self._dismiss_mismatch,
             "keep-owner-link": self._show_owner_link,
             "dismiss-owner-notice": self.room.ownership.dismiss_notice,
+            "dismiss-expiry": self._expiry.dismiss,
+            "save-expiring": self._save_file,
             "save-borrowed": self._save_file,
             "open-new-link": self.rotation.open,
             "add-left-behind": self._add_left_behind,
