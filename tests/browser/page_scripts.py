@@ -39,7 +39,10 @@ def from_snapshot(page: Page) -> bool:
 
 
 def stored(page: Page) -> Any:
-    """The origin's local storage without the person's name, and the names of its databases."""
+    """The origin's local storage and the names of its databases.
+
+    It leaves out the person's name, and the markers of locks, which come and go with the locks.
+    """
     found = page.evaluate(STORED)
     found.pop("raft-person", None)
-    return found
+    return {key: value for key, value in found.items() if not key.startswith("wraft-lock/")}
