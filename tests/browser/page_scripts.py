@@ -39,8 +39,9 @@ def from_snapshot(page: Page) -> bool:
 
 
 def stored(page: Page) -> Any:
-    """The origin's local storage and the names of its databases, without profile and redo log."""
+    """The origin's local storage and its databases' names, without profile and bookkeeping."""
     found = page.evaluate(STORED)
     found.pop("raft-person", None)
     found.pop("raft-web-redo", None)
-    return {name: text for name, text in found.items() if not name.startswith("raft-web-stamp:")}
+    bookkeeping = "raft-web-stamp:", "wraft-lock/"
+    return {name: text for name, text in found.items() if not name.startswith(bookkeeping)}

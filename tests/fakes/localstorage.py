@@ -1,5 +1,7 @@
 """An in-memory localStorage for tests, with a quota and injectable failures."""
 
+import re
+from collections import deque
 from collections.abc import Callable
 
 from tests.fakes.indexeddb import FakeJsError
@@ -14,7 +16,7 @@ class Missing:
 
 
 class FakeArea:
-    """Has the methods of `window.localStorage`, and counts code units as browsers do.
+    """Has the methods of `window.localStorage`, and counts code units as Chromium does.
 
     :param quota: code units, keys included. A test can change it at any time
     :param before_change: called before each `setItem` with ("set", key), and before each
@@ -28,6 +30,9 @@ class FakeArea:
         self.before_change = before_change
         self.items: dict[str, str] = {}
 
+    def size_of(self, text: str) -> int:
+        return code_units(text)
+
     @property
     def length(self) -> int:
         return len(self.items)
@@ -35,7 +40,7 @@ class FakeArea:
     @property
     def used(self) -> int:
         """The code units of all keys and values."""
-        return sum(code_units(key) + code_units(value) for key, value in self.items.items())
+        return sum(self.size_of(key) + self.size_of(value) for key, value in self.items.items())
 
     def key(self, index: int) -> str | Missing:
         """Return a key by its index. The order is arbitrary."""
@@ -52,7 +57,8 @@ class FakeArea:
         if self.before_change is not None:
             self.before_change("set", key)
         old = self.items.get(key)
-        growth = code_units(value) - (code_units(old) if old is not None else -code_units(key))
+        size_of = self.size_of
+        growth = size_of(value) - (size_of(old) if old is not None else -size_of(key))
         if growth > 0 and self.used + growth > self.quota:
             raise FakeJsError(
                 "QuotaExceededError", f"Setting the value of '{key}' exceeded the quota."
@@ -69,3 +75,47 @@ class FakeArea:
     def clear(self) -> None:
         """Remove everything without calling `before_change`, as another page might."""
         self.items.clear()
+
+
+class WebKitArea(FakeArea):
+    """Counts bytes, like `String::sizeInBytes` in WebKit's `SQLiteStorageArea`."""
+
+    def size_of(self, text: str) -> int:
+        return code_units(text) * (2 if re.search("[^\x00-\xff]", text) else 1)
+
+
+class LaggingArea(FakeArea):
+    """One tab's cache of a shared area. The others get its changes in order, but only later.
+
+    :param tabs: the caches of all tabs, which this one joins
+    :param on_change: the `storage` event
+    """
+
+    def __init__(self, tabs: list["LaggingArea"], on_change: Callable[[], None]) -> None:
+        super().__init__()
+        self.in_flight: deque[tuple[str, str | None]] = deque()
+        self._tabs = tabs
+        self._on_change = on_change
+        tabs.append(self)
+
+    def setItem(self, key: str, value: str) -> None:
+        super().setItem(key, value)
+        self._send(key, value)
+
+    def removeItem(self, key: str) -> None:
+        super().removeItem(key)
+        self._send(key, None)
+
+    def receive(self) -> None:
+        """Apply the oldest change that is in flight."""
+        key, value = self.in_flight.popleft()
+        if value is None:
+            self.items.pop(key, None)
+        else:
+            self.items[key] = value
+        self._on_change()
+
+    def _send(self, key: str, value: str | None) -> None:
+        for tab in self._tabs:
+            if tab is not self:
+                tab.in_flight.append((key, value))

@@ -5,6 +5,7 @@ import json
 import random
 import secrets
 import traceback
+from bisect import bisect
 from contextlib import suppress
 from unittest import SkipTest
 
@@ -177,6 +178,63 @@ async def run_suite(suite: type[Suite]) -> str:
             results[name] = traceback.format_exc()
         await test.teardown()
     return json.dumps(results)
+
+
+async def measure_space() -> list[int]:
+    """Return the free space that a journal reports, and the size of the largest item that fits."""
+    localStorage.clear()
+    localStorage.setItem("theirs", "€" + "x" * 300_000)
+    storage = await LocalStorage.open("space", CLUSTER_NAME)
+    await storage.load()
+    errors: list[Exception | None] = []
+    for _ in range(10):
+        storage.append(bytes(range(256)) * 200, errors.append)
+    storage.append(bytes(range(256)) * 2000, errors.append)
+    sizes = range(2 * storage.quota)
+    largest = bisect(sizes, False, key=lambda size: not storage.can_store_checkpoint(size)) - 1
+    storage.checkpoint(b"\xff" * largest, errors.append)
+    storage.checkpoint(b"\xff" * 2_000_000, errors.append)
+    for size in 1, 200, 2000:
+        storage.append(bytes(range(256)) * size, errors.append)
+    assert errors == [None] * 16, errors
+
+    def is_refused(size: int) -> bool:
+        try:
+            localStorage.setItem("x", "x" * size)
+        except Exception:  # noqa: BLE001  JsException exists only inside Pyodide
+            return True
+        localStorage.removeItem("x")
+        return False
+
+    found = [storage.free_space(), bisect(sizes, False, key=is_refused)]
+    await storage.close()
+    localStorage.clear()
+    return found
+
+
+class Handover:
+    """One tab's turn with a cluster in local storage."""
+
+    async def open(self) -> list[object]:
+        """Return the records after the checkpoint, the note, and whether any may be lost."""
+        while not hasattr(self, "storage"):
+            with suppress(StorageInUse):
+                self.storage = await LocalStorage.open("handover", CLUSTER_NAME)
+        note = localStorage.getItem("note") or None
+        journal = await self.storage.load()
+        return [[record.decode() for record in journal.records], note, journal.unclean_shutdown]
+
+    async def write(self, last: str) -> None:
+        """Write a record and a note behind a backlog of 10,000 changes."""
+        errors: asyncio.Queue[Exception | None] = asyncio.Queue()
+        self.storage.append(b"vote", errors.put_nowait, sync=True)
+        assert await errors.get() is None
+        for _ in range(5000):
+            self.storage.append(bytes(100), errors.put_nowait)
+        self.storage.checkpoint(b"all", errors.put_nowait)
+        self.storage.append(last.encode(), errors.put_nowait)
+        localStorage.setItem("note", last)
+        assert [errors.get_nowait() for _ in range(5002)] == [None] * 5002
 
 
 class Member:

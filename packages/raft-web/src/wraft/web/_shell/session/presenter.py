@@ -21,6 +21,7 @@ from wraft.web._shell.storage.catalogue import announce_origin
 from wraft.web._shell.storage.cluster_store import MAX_TITLE, Evict, has_data
 from wraft.web._shell.ui import connection
 from wraft.web._shell.ui.bar import Actions, banners_view, bar_view, opening_view
+from wraft.web._shell.ui.expiry_notice import ExpiryNotice
 from wraft.web._shell.ui.invite import Invitation
 from wraft.web._shell.ui.menu import AfterStop, Menu, status_rows
 from wraft.web._shell.ui.messages import Question, button
@@ -104,6 +105,7 @@ class Presenter:
         room.open_menu = self.menu.open
         self._opens_links = bool(document.settings.entry) and not document.settings.is_demo
         """False with `join` and in the demo, whose pages open no restored version or owner link."""
+        self._expiry = ExpiryNotice(document, store, room.ownership, opens_links=self._opens_links)
         self._deletions = Deletions(lambda: node.host.contents, earlier_versions.daily.keep)
         self._refusals = Refusals(document, room)
         self._last_status: Status | None = None
@@ -283,6 +285,7 @@ class Presenter:
         if facts.has_pending and screen.saving != self.room.saving:
             self.room.pending.report_now()
             screen = decide(facts._replace(is_slow=True))
+        screen = screen._replace(banners=self._expiry.add_to(screen.banners, facts))
         if screen.saving != self.room.saving:
             self.room.saving = screen.saving
             self.room.refresh()
@@ -420,6 +423,8 @@ class Presenter:
             "dismiss-owner-notice": self.room.ownership.dismiss_notice,
             "dismiss-demotion": partial(self.rotation.note, knows_demotion=True),
             "show-refused": self._refusals.show_next,
+            "dismiss-expiry": self._expiry.dismiss,
+            "save-expiring": self._save_file,
             "save-borrowed": self._save_file,
             "open-new-link": self.rotation.open,
             "add-left-behind": self._add_left_behind,
@@ -443,7 +448,7 @@ class Presenter:
             return
         self.poll()  # It retires the versions that have nothing to add, and updates the banner.
         if not self._facts().has_old_version:
-            self.rotation.add_left_behind(self._evict)
+            self.rotation.add_left_behind()
 
     def _show_owner_link(self) -> None:
         self.room.ownership.dismiss_notice()
