@@ -72,6 +72,11 @@ class CombinedTransport:
         for choose_peers in self._optional("choose_peers"):
             choose_peers(needed, accept_others=accept_others)
 
+    def observe_limits(self, callback: Callable[[str, int], None]) -> None:
+        """Report the size limits of keepers. See wraft.core's `KeepingTransport`."""
+        for observe_limits in self._optional("observe_limits"):
+            observe_limits(callback)
+
     async def start(
         self,
         node_id: str,
