@@ -6,6 +6,7 @@ from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import Any
 
+import pytest
 from msgspec.structs import replace
 
 from tests.unit.introducer.clients import request
@@ -15,6 +16,7 @@ from wraft.core import Config, Context, Node
 from wraft.core.memory import MemoryStorage
 from wraft.introducer import Server
 from wraft.keeper import Limits
+from wraft.keeper._stored_copy import StoredCopy
 from wraft.transport.common import Kind, new_key
 from wraft.transport.keeper.frames import Rejection
 from wraft.transport.keeper.native import NativeKeeperTransport
@@ -53,6 +55,13 @@ async def last_refusal(client: KeeperClient) -> Rejection:
     refusal = await client.expect(Rejection)
     await close_code(client)
     return refusal
+
+
+def ignore_limits(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Make members behave like those of a version that does not observe a keeper's limit."""
+    answer = StoredCopy.answer
+    monkeypatch.setattr(NativeKeeperTransport, "observe_limits", lambda *_: None)
+    monkeypatch.setattr(StoredCopy, "answer", lambda *arguments, **_: answer(*arguments))
 
 
 class Text:

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.keeper.running import CONFIG, keeper, member
+from tests.unit.keeper.running import CONFIG, ignore_limits, keeper, member
 from tests.waiting import eventually
 from tools.harness.keeper_client import KeeperClient
 from wraft.core._types import CONFIGURATION
@@ -15,7 +15,10 @@ from wraft.keeper._stored_copy import COPY_BYTES, OWN_RESERVE, StoredCopy
 pytestmark = pytest.mark.real_clock
 
 
-async def test_a_small_state_stays_below_the_limit_through_snapshots(tmp_path: Path) -> None:
+async def test_a_small_state_stays_below_the_limit_through_snapshots(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ignore_limits(monkeypatch)
     async with keeper(tmp_path, "--keep-copy-bytes", "20000") as server:
         async with member(server.port, "a", MemoryStorage(), is_first=True) as (ann, _):
             term = ann.status().term
@@ -30,6 +33,7 @@ async def test_a_small_state_stays_below_the_limit_through_snapshots(tmp_path: P
 async def test_a_command_that_is_too_large_waits_without_a_flood(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    ignore_limits(monkeypatch)
     monkeypatch.setattr("wraft.keeper._stored_copy.SMALLEST_RESERVE", 0)
     monkeypatch.setattr("wraft.keeper._stored_copy._QUOTA_SECONDS", 0)
     async with (
@@ -70,6 +74,7 @@ async def test_a_stranger_cannot_use_up_the_reserve_of_another_cluster(tmp_path:
 async def test_a_cluster_above_its_limit_can_be_opened_and_made_smaller(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    ignore_limits(monkeypatch)
     monkeypatch.setattr(
         "wraft.keeper._stored_copy.SMALLEST_RESERVE", 100_000
     )  # It uses 30% of that.

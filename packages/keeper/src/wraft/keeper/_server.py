@@ -289,6 +289,7 @@ class KeeperServer:
     def _on_hello(self, connection: "MemberConnection", hello: frames.Hello) -> None:
         if error := self._check_token(hello.token):
             raise RejectionError("token", error)
+        connection.observes_limit = hello.observes_limit
         signed = frames.signed_bytes(connection.nonce, hello.member, hello.host)
         try:
             Ed25519PublicKey.from_public_bytes(hello.public_key).verify(hello.signature, signed)
@@ -341,7 +342,14 @@ class KeeperServer:
             now = time.monotonic()
             copy.waited = now - room.refused_at
             try:
-                reply = copy.answer(room.keeper, connection.member, header, request, now)
+                reply = copy.answer(
+                    room.keeper,
+                    connection.member,
+                    header,
+                    request,
+                    now,
+                    observes_limit=connection.observes_limit,
+                )
             except RejectionError as refusal:
                 room.refused_at = min(room.refused_at, now)
                 return _describe(copy, refusal)
@@ -567,6 +575,7 @@ class MemberConnection:
         self.is_greeted = False
         """Whether it was sent its first `Copy`. Only then do the others learn of it."""
         self.is_closed = False
+        self.observes_limit = False
         self.next_refusal = 0.0
         self._pending = 0
 

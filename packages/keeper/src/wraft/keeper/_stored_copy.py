@@ -8,6 +8,12 @@ whose entries are rejected takes a snapshot (see `wraft.core._consensus.extensio
 Only a command can shrink a state, and the keeper cannot tell which one does. So commands may use
 up to half of the reserve above `Limits.copy_bytes`, but wait ever longer as they approach that.
 
+A leader that *observes the limit* keeps the state within it (`wraft.core._driver.keeper_limit`),
+so its commands may use most of a larger reserve without waiting: that is for the log, and for
+deletions. If such a leader finds the copy above the limit, because the operator has lowered that or
+an older leader has filled it, the reserve begins at the copy's size. This is granted once for each
+new limit, and shrinks with the copy, so a leader that lies cannot make it grow step by step.
+
 Reserves are not shared, because the keeper cannot tell a real election from an attacker's. Each
 copy has an *allowance*: its size plus `OWN_RESERVE`. `Limits.total_bytes` counts the allowance
 twice, to leave space for an incoming snapshot. On a full keeper no allowance grows, but each copy
@@ -28,7 +34,7 @@ from msgspec.structs import replace
 from wraft.core import MsgpackDecoder, NodeId
 from wraft.core._keeper import Keeper, KeeperReply, KeeperRequest, KeeperState
 from wraft.core._types import COMMAND, Entry, Index, Term
-from wraft.core._wire.messages import Header, InstallSnapshot, SnapshotReply
+from wraft.core._wire.messages import AppendEntries, Header, InstallSnapshot, SnapshotReply
 from wraft.keeper._database import Database, DatabaseError
 from wraft.transport.keeper.frames import SEAL_BYTES, keeper_id_of
 
@@ -51,7 +57,7 @@ FULL: Final = (
 
 _SHARE_USED: Final = (
     "The copies that were created from one network have used up its share of the space on the"
-    " server. Nothing is lost. Delete what you no longer need, or tell the owner of the site."
+    " server. Nothing is lost. Tell the owner of the site."
 )
 _SHARE_STEP: Final = 8192
 """A share is checked only when an allowance passes a multiple of this, because that is slow."""
@@ -70,7 +76,7 @@ class Limits(Struct, frozen=True, kw_only=True):
     """The limits of a keeper. `wraft introducer --help` has their defaults."""
 
     copy_bytes: int
-    """The size of one cluster's log and snapshot. Its reserve is the same size, at least 1 MiB."""
+    """The size of one cluster's state. The reserve for its log is the same size, at least 4 MiB."""
     total_bytes: int
     """The size of all copies, including their reserves."""
     address_copies: int
@@ -275,10 +281,24 @@ class StoredCopy:
         self._stored = (self.state, *counts)
         self._transaction = transaction
         self._execute = transaction.database.execute
-        self._limit = transaction.limits.copy_bytes
-        self._with_reserve = self._limit + max(self._limit, SMALLEST_RESERVE)
+        self._set_limits(observes_limit=False)
         self._has_savepoint = False
         self._snapshot_size = 0
+
+    def _set_limits(self, *, observes_limit: bool) -> None:
+        limit = self._transaction.limits.copy_bytes
+        if not observes_limit:
+            self._limit, self._with_reserve = limit, limit + max(limit, SMALLEST_RESERVE)
+            return
+        state = self.state
+        granted = self.used_bytes
+        if state.size_limit == limit:
+            granted = min(granted, state.granted_bytes)
+        if (limit, granted) != (state.size_limit, state.granted_bytes):
+            self.state = replace(state, size_limit=limit, granted_bytes=granted)
+        base = max(limit, granted)
+        reserve = max(base, 4 * SMALLEST_RESERVE)  # Several of the largest commands must fit.
+        self._limit, self._with_reserve = base + reserve * 3 // 4, base + reserve
 
     def close(self) -> None:
         """Replace the copy with a marker, which expires like a copy."""
@@ -331,12 +351,22 @@ class StoredCopy:
         )
 
     def answer(
-        self, keeper: Keeper, sender: NodeId, header: Header, request: KeeperRequest, now: float
+        self,
+        keeper: Keeper,
+        sender: NodeId,
+        header: Header,
+        request: KeeperRequest,
+        now: float,
+        *,
+        observes_limit: bool = False,
     ) -> KeeperReply | None:
         """Like `Keeper.answer`.
 
+        :param observes_limit: see `Hello.observes_limit`
         :raises RejectionError: there is no space, or the request needs damaged data
         """
+        is_write = isinstance(request, AppendEntries | InstallSnapshot)
+        self._set_limits(observes_limit=observes_limit and is_write)
         state = self.state
         used = self.used_bytes
         incoming = self.incoming_bytes
@@ -486,7 +516,7 @@ class StoredCopy:
         return int(count * row_bytes + (data or 0))
 
     def _quota_error(self) -> RejectionError:
-        limit = self._limit
+        limit = self._transaction.limits.copy_bytes
         size = f"{limit / 1e6:.3g} MB" if 10**6 <= limit < 10**9 else f"{limit:,} bytes"
         return RejectionError(
             "quota",

@@ -77,6 +77,10 @@ class KeeperState(Struct, frozen=True, array_like=True):
     """Marks what remains of a copy whose cluster key was replaced. It answers no requests."""
     damaged_upto: Index = 0
     """The storage found damage, which a snapshot that includes this entry replaces."""
+    size_limit: int = 0
+    """The server's limit when it last set `granted_bytes`. The rules here use neither."""
+    granted_bytes: int = 0
+    """The size that the copy may keep even if it is above that limit. It only shrinks."""
 
     @property
     def base_index(self) -> Index:

@@ -115,6 +115,7 @@ class Refused(CommandFailed):
 class QuotaExceeded(CommandFailed):
     """The state has reached its quota, so no member has applied this command.
 
+    In a kept cluster, it can also mean that the command would exceed a keeper's size limit.
     Commands that do not make the state larger still work: see `docs/how_to/quota.md`.
     """
 

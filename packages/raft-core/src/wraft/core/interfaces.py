@@ -131,6 +131,19 @@ class SelectiveTransport(Protocol):
         ...
 
 
+@runtime_checkable
+class KeepingTransport(Protocol):
+    """A Transport whose peers include keepers, which store only so much."""
+
+    def observe_limits(self, callback: Callable[[NodeId, int], None]) -> None:
+        """Report each keeper's size limit in bytes. Called once, before `start`.
+
+        Call `callback(keeper, limit)` on the event loop's thread, before the keeper becomes a peer
+        and whenever its limit changes. The leader then refuses commands that would exceed it.
+        """
+        ...
+
+
 # --- storage -----------------------------------------------------------------------------------
 
 

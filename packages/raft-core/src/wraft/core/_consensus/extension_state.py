@@ -1,6 +1,7 @@
 """The state of each extension. `RaftState` contains it, and `extensions` has the rules."""
 
 from collections import defaultdict, deque
+from collections.abc import Callable
 from math import inf
 from random import Random
 from typing import Final
@@ -96,6 +97,8 @@ class Keepers(Struct):
     """The term and the commit index when a keeper last rejected this leader's entries."""
     random_part: int | None = None
     """Drawn once per start, so that a keeper cannot force elections until two terms are equal."""
+    screen: Callable[[bytes], bytes] | None = None
+    """Returns the data to append for a proposal, once a keeper has reported its size limit."""
 
     def next_term(self, term: Term, rng: Random) -> Term:
         """Return the term after `term` that ends in this member's random part."""

@@ -155,6 +155,7 @@ def on_proposals(
     if raft.releases.upgrade is not None and releases.own_upgrade(raft):
         changes.switch_release(raft, leadership)  # Otherwise the earlier code would apply these.
     log, rejected = raft.log, []
+    screen = raft.keepers.screen
     for proposal in proposals:
         proposer, size = (origin, proposal.request), len(proposal.data)
         if proposer in leadership.proposed:
@@ -162,18 +163,19 @@ def on_proposals(
         if leadership.unapplied_bytes + size > MAX_UNAPPLIED_BYTES or size > MAX_PROPOSAL_BYTES:
             rejected.append(Answer(proposal.request, OVERLOADED))
         else:
+            data = proposal.data if screen is None else screen(proposal.data)
             log.append(
                 (
                     Entry(
                         index=log.last_index + 1,
                         term=raft.term,
                         kind=COMMAND,
-                        data=proposal.data,
+                        data=data,
                         time=raft.time,
                     ),
                 )
             )
-            leadership.unapplied_bytes += size
+            leadership.unapplied_bytes += len(data)
             leadership.proposers[log.last_index] = proposer
             leadership.proposed.add(proposer)
             leadership.may_send = True

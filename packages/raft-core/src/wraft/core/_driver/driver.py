@@ -57,6 +57,7 @@ from wraft.core._driver.corruption import CorruptionCheck, CorruptState
 from wraft.core._driver.datagrams import OnDatagram
 from wraft.core._driver.durable_queue import DurableQueue
 from wraft.core._driver.health import StateHealth, is_unconfirmed
+from wraft.core._driver.keeper_limit import KeeperLimit
 from wraft.core._driver.log_clock import LogClock
 from wraft.core._driver.marks import Marks
 from wraft.core._driver.operations import OperationDone
@@ -159,7 +160,7 @@ class Driver:
         "_activity", "_applier", "_current_thread", "_inbox", "_log_clock", "_marks", "_now",
         "_on_other_thread", "_pumped", "_pumping", "_replay", "_results", "_thread", "_timers",
         "audit", "clock", "corruption", "deadline", "error", "error_type", "health", "is_routine",
-        "journal", "machine", "peers", "quota", "raft", "requests", "wall_clocks",
+        "journal", "keeper_limit", "machine", "peers", "quota", "raft", "requests", "wall_clocks",
     )  # fmt: skip
 
     def __init__(
@@ -227,7 +228,8 @@ class Driver:
         self.health = health
         self.audit = Audit(raft)
         self._activity = ActivityLog(raft)
-        self.quota = QuotaAlarm(raft, machine.quota)
+        self.keeper_limit = KeeperLimit(raft, machine, health, compaction, clock)
+        self.quota = QuotaAlarm(raft, machine.quota, self.keeper_limit)
         self.wall_clocks = ClockCheck(raft, machine, self.peers, clock, wall_clock)
         self._log_clock = LogClock(raft.config, raft, machine, health, self.wall_clocks)
         self._marks = Marks(raft, machine, health, clock, self._enqueue)
@@ -260,6 +262,7 @@ class Driver:
                 **self.corruption.timers(),
                 self._marks: self._marks.due,
                 self._replay: self._replay.due,
+                self.keeper_limit: self.keeper_limit.due,
             }
         )
 
@@ -639,6 +642,11 @@ class Driver:
     def _enqueue(self, item: Input) -> None:
         self._inbox.append(item)
 
+    def on_keeper_limit(self, keeper: NodeId, limit: int) -> None:
+        """See `KeepingTransport.observe_limits`."""
+        self.keeper_limit.on_limit(keeper, limit)
+        self._pump()
+
     def halt(self, error: RaftError) -> None:
         """Stop this member with `error`. It remains readable.
 
@@ -773,6 +781,8 @@ class Driver:
             self._results.on_answers(out.answers)
         if out.apply or out.install is not None:
             self._apply(out)
+            if self.keeper_limit.limits:
+                self.keeper_limit.on_applied(out, self._now)
         if out.answers:
             self.requests.on_answers(out.answers)
         if out.reads:

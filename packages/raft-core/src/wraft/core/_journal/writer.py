@@ -159,6 +159,8 @@ class Compaction:
         """Whether the entries since the latest snapshot would make a replay too slow."""
         self.snapshot_seconds = 0.0
         """How long the latest snapshot took. The driver measures it."""
+        self.keeper_limit = 0
+        """The keepers' size limit, or 0. They have room for a log of half that size."""
         self._slow_seconds = 0.0
 
     def on_record(self, size: int) -> None:
@@ -191,6 +193,7 @@ class Compaction:
         return (
             (entries >= self._max_entries and not self._postponed_at)
             or grown >= self._max_bytes
+            or (self.keeper_limit > 0 and grown >= max(SNAPSHOT_BYTES, self.keeper_limit // 2))
             or self.is_slow
             or (self._storage is not None and self._needs_space(self._storage, grown))
         )

@@ -127,6 +127,7 @@ class Notifications:
             tuple(driver.peers.headers.other_clusters),
             driver.health.error,
             driver.machine.unstorable,
+            driver.quota.usage().alarm,
             driver.corruption.corrupt_members,
             outdated_members(raft),
             lagging_members(raft),

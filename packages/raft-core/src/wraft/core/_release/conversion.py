@@ -28,7 +28,8 @@ _decode_any: Final = MsgpackDecoder(Any).decode
 _MAX_DEPTH_WITH_STRUCT_KEYS: Final = 32
 
 DROPPED: Final = b""
-"""Replaces a command that cannot be converted. No release can decode it."""
+"""Replaces a command that cannot be converted, or that a leader has refused for lack of space. No
+release can decode it."""
 
 
 class Converter:
@@ -51,7 +52,7 @@ class Converter:
         :param version: 0 stands for this release
         :raises StateFailed: the hook has failed in a way that other members may not see
         """
-        if version > self.version:
+        if version > self.version or data == DROPPED:
             return DROPPED
         if self._hook is None or version in (0, self.version):
             return data

@@ -427,7 +427,9 @@ class KeeperConnection:
                 host = frames.host_of(self.info.url)
                 signed = frames.signed_bytes(challenge.nonce, member, host)
                 [signature] = await signer.sign([signed])
-                hello = frames.Hello(signer.public_key, signature, member, token, host)
+                hello = frames.Hello(
+                    signer.public_key, signature, member, token, host, observes_limit=True
+                )
                 await socket.send(frames.encode_frame(hello))
                 deadline.reschedule(None)
                 await self._use(socket)

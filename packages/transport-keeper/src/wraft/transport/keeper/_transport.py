@@ -107,6 +107,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         self._token = token or ""
         self._settings = settings
         self._excluded: frozenset[str] = frozenset()
+        self._on_limit: Callable[[str, int], None] = lambda _keeper, _limit: None
 
     @property
     def keepers(self) -> tuple[KeeperInfo, ...]:
@@ -114,6 +115,10 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         if self._mesh is None:
             return self._unconnected
         return tuple(keeper.info for keeper in self._mesh.keepers)
+
+    def observe_limits(self, callback: Callable[[str, int], None]) -> None:
+        """Report each keeper's size limit. See wraft.core's `KeepingTransport`."""
+        self._on_limit = callback
 
     async def start(
         self,
@@ -130,7 +135,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         callbacks = self._prepare_start(
             node_id, deliver, lambda members: peers_changed(members.union(mesh.copies))
         )
-        mesh: _Mesh = _Mesh(callbacks, self._settings.ping_interval)
+        mesh: _Mesh = _Mesh(callbacks, self._settings.ping_interval, self._on_limit)
         mesh.keepers = self._make_connections(mesh)
         mesh.relay = Relay(
             member=node_id,
@@ -377,13 +382,19 @@ class _Mesh(Owner):
     keepers: Sequence[KeeperConnection]
     relay: Relay
 
-    def __init__(self, callbacks: Callbacks[KeeperEvent], interval: float) -> None:
+    def __init__(
+        self,
+        callbacks: Callbacks[KeeperEvent],
+        interval: float,
+        on_limit: Callable[[str, int], None],
+    ) -> None:
         self.callbacks = callbacks
         self.copies: dict[str, KeeperConnection] = {}
         """The keepers that are peers, by their ids."""
         self.header = NO_HEADER
         """This member's. It greets each new peer, and all of them after a change."""
         self._interval = interval
+        self._on_limit = on_limit
 
     def start(self, member: str) -> None:
         for keeper in self.keepers:
@@ -415,6 +426,10 @@ class _Mesh(Owner):
     def on_changed(self, keeper: KeeperConnection, before: KeeperInfo) -> None:
         if self.callbacks.stopped:
             return
+        info = keeper.info
+        is_news = (info.keeper_id, info.max_bytes) != (before.keeper_id, before.max_bytes)
+        if is_news and info.keeper_id and info.max_bytes:
+            self._on_limit(info.keeper_id, info.max_bytes)
         known = self.copies
         # Two addresses that prove the same id lead to one keeper, which has one vote.
         self.copies = {

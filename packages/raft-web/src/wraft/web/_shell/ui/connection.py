@@ -14,6 +14,9 @@ from wraft.web._shell.ui.messages import Question
 
 _NO_PATH: Final = frozenset({LossReason.TIMEOUT, LossReason.CLOSED})
 
+_FULL: Final = 0.99
+"""The share of the keepers' limit that counts as full. Refusals keep the data just below it."""
+
 OFFLINE: Final = "You are offline."
 """Short, because it stays above the app, and on a phone there is little space."""
 
@@ -116,6 +119,27 @@ def keeper_notice(handover: KeeperHandover, status: Status, noun: str, *, is_gon
         return f"The server no longer has this {noun}. This device still has a copy."
     errors = [keeper.error for keeper in keepers if keeper.error]
     return errors[0] if 2 * len(errors) > len(keepers) else ""
+
+
+def keeper_space_notice(status: Status, noun: str) -> tuple[str, str] | None:
+    """Return a warning and its details if the data is near the keepers' size limit."""
+    usage = status.quota
+    if not (usage.is_keeper_limit and usage.alarm):
+        return None
+    state = "full" if usage.state_bytes >= usage.quota_bytes * _FULL else "almost full"
+    return (
+        f"This {noun} is {state}. Delete what you no longer need.",
+        (
+            f"It takes {_size(usage.state_bytes)}, and the server allows "
+            f"{_size(usage.quota_bytes)}. A change that does not fit is not saved, but you can "
+            "still delete. The site's owner can allow more."
+        ),
+    )
+
+
+def _size(count: int) -> str:
+    """Use the decimal units in which operators set the limit."""
+    return f"{round(count / 1e6, 1):g} MB" if count >= 10**6 else f"{count / 1e3:.0f} kB"
 
 
 def unreachable_keeper_notice(handover: KeeperHandover, noun: str) -> str:
