@@ -153,7 +153,7 @@ nightly: python npm browser relays hosts servers ## run the nightly tests and ne
 	echo "== To repeat this run: make nightly SEED=$(RUN_SEED)"; \
 	$(SUBMAKE) sim SEED=$(RUN_SEED) SEEDS=2000 || failed=1; \
 	$(SUBMAKE) sim-product SEED=$(RUN_SEED) PLANS=200 || failed=1; \
-	for profile in keepers stranded-keepers keeper-changes context edits upgrades clean-upgrades; do \
+	for profile in keepers stranded-keepers full-keepers keeper-changes context edits upgrades clean-upgrades; do \
 	    $(SUBMAKE) sim SEED=$(RUN_SEED) SEEDS=200 PROFILE=$$profile || failed=1; \
 	done; \
 	echo "== Running the nightly tests that need no browser, and property tests with new examples"; \

@@ -14,6 +14,7 @@ SEEDS = range(15)
     "name, event",
     [
         ("stranded-keepers", "stranded keeper"),
+        ("full-keepers", "no room"),
         ("keepers", "clones that lead"),
         ("keeper-changes", "replace keepers: done"),
     ],

@@ -187,6 +187,8 @@ class Profile(Struct, frozen=True, kw_only=True):
     """A keeper crashes, writes slowly, or loses its disk while the others are a quorum."""
     duel_every: float = 0.0
     """Members reach only keepers, which forget the leader, so all members compete to lead."""
+    keeper_limit_every: float = 0.0
+    """A keeper reports a size limit near the state's size, so that leaders refuse some writes."""
     strand_keeper_every: float = 0.0
     """A leader can reach only one keeper, which stores many entries that never commit. A later
     leader's snapshot can then conflict with that keeper's log."""
@@ -696,6 +698,24 @@ _BY_NAME: Final = (
         snapshot_every=0.1,
         write_every=0.1,
         config=replace(CONFIG, trailing_entries=0),
+    ),
+    # Leaders with different ideas of the keepers' limit refuse and accept the same retried writes.
+    Profile(
+        name="full-keepers",
+        kept=1.0,
+        keeper_limit_every=0.15,
+        keeper_fault_every=1.5,
+        duel_every=1.0,
+        notice_delay=0.05,
+        crash_every=1.5,
+        isolate_leader_every=1.0,
+        snapshot_every=0.5,
+        transfer_every=1.0,
+        loss=0.04,
+        duplicate=0.04,
+        reorder=0.05,
+        write_every=0.05,
+        read_every=0.4,
     ),
 )
 """These run only by name, because adding one to `_PROFILES` would change each seed's history."""

@@ -8,10 +8,11 @@ from random import Random
 from typing import Any
 
 from wraft.core import NodeId
+from wraft.core._commands import command_failure
 from wraft.core._commands.outcomes import Outcome
 from wraft.core._release.catalog import releases_of
 from wraft.core._wire.messages import FAILED
-from wraft.core.errors import NoLeader, OutcomeUnknown, Overloaded, RaftError
+from wraft.core.errors import NoLeader, OutcomeUnknown, Overloaded, QuotaExceeded, RaftError
 from wraft.testing._invariants.base import InvariantViolated
 from wraft.testing._invariants.clients import ClientHistory
 from wraft.testing._simulation.actors.base import Actor
@@ -113,13 +114,16 @@ class Writers(_Callers):
         cluster = self._cluster
         self._end(name, succeeded=isinstance(reply, Outcome))
         if isinstance(reply, Outcome) and reply.status == FAILED:
-            raise AssertionError(f"write {name} failed: {reply.data.decode()}")
+            reply = command_failure(reply.data)
+            if not (self._profile.keeper_limit_every and isinstance(reply, QuotaExceeded)):
+                raise AssertionError(f"write {name} failed: {reply}")
+            cluster.record("no room", name)
         if isinstance(reply, Outcome):
             cluster.record("acknowledged", name)
             position = cluster.members[member_name].position(reply)
             cluster.check(cluster.history_of(member_name).acknowledged, name, position)
             self._on_acknowledged()
-        elif isinstance(reply, NoLeader | Overloaded):
+        elif isinstance(reply, NoLeader | Overloaded | QuotaExceeded):
             cluster.record("denied", name)
             cluster.check(cluster.history_of(member_name).denied, name)
         else:

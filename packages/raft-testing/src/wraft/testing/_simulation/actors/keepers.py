@@ -4,6 +4,8 @@ from functools import partial
 from itertools import permutations
 from random import Random
 
+from msgspec.msgpack import encode
+
 from wraft.core import NodeId
 from wraft.core._wire.messages import MembersChange
 from wraft.testing._simulation.actors.base import Actor
@@ -32,12 +34,25 @@ class Keepers(Actor):
         self._events.repeat("keeper-fault", profile.keeper_fault_every, self._fail)
         self._events.repeat("duel", profile.duel_every, self._duel)
         self._events.repeat("strand-keeper", profile.strand_keeper_every, self._strand)
+        self._repeat_at_member("keeper-limit", profile.keeper_limit_every, self._limit)
 
     def heal(self) -> None:
-        """Start all keepers that have their disks."""
+        """Start all keepers that have their disks, and lift their limits."""
         for name, keeper in self._cluster.keepers.items():
             keeper.slow = keeper.forgetful = False
             self._cluster.start_keeper(name)
+        for member in self._cluster.members.values():
+            if member.driver is not None:
+                member.driver.keeper_limit.limits.clear()
+
+    def _limit(self, name: NodeId, rng: Random) -> None:
+        member = self._cluster.members[name]
+        if member.driver is None or not member.running:
+            return
+        limit = max(1, len(encode(member.ledger)) + rng.randint(-5, 30))
+        self._cluster.record("keeper limit", name, limit)
+        for keeper in member.driver.raft.configuration.keepers:
+            member.driver.on_keeper_limit(keeper, limit)
 
     def _intact(self) -> list[NodeId]:
         return [name for name in self._cluster.keepers if name not in self._cluster.retired]
