@@ -15,7 +15,7 @@ from wraft.storage.localstorage import QUOTA as LOCAL_QUOTA
 from wraft.web._shell.model.earlier_versions import Reason, Version
 from wraft.web._shell.model.link_rotation import Replacement
 from wraft.web._shell.storage.storage_manager import StorageEstimate
-from wraft.web._shell.ui.connection import UNREACHABLE
+from wraft.web._shell.ui.connection import UNREACHABLE, keeper_space_notice
 from wraft.web._shell.ui.errors import Update, outdated_notice
 from wraft.web._shell.ui.messages import error_text
 from wraft.web._shell.ui.saving import CHANGING_KIND, describe_saving, is_warning
@@ -366,6 +366,8 @@ def _reminders(facts: Facts) -> Iterator[Banner]:
         yield Banner("unstorable", _UNSTORABLE.format(noun=facts.noun), more=more)
     if facts.status.state.undone_change:
         yield Banner("undone-change", _UNDONE)
+    if is_usable and (notice := keeper_space_notice(facts.status, facts.noun)):
+        yield Banner("keeper-space", notice[0], more=notice[1])
     if text := storage_warning(facts.estimate, local_space=facts.local_space):
         yield Banner("storage-warning", text)
     if is_usable and abs(facts.status.clock.ahead_by) >= _WRONG_CLOCK:
