@@ -49,6 +49,23 @@ async def upload(client: KeeperClient, size: int) -> int:
     return (await client.ask(Ping())).used_bytes
 
 
+async def test_claiming_to_observe_the_limit_does_not_let_a_copy_grow_step_by_step(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("wraft.keeper._stored_copy.SMALLEST_RESERVE", 0)
+    for is_first in True, False:
+        async with (
+            keeper(tmp_path, "--keep-copy-bytes=10000") as server,
+            KeeperClient(server.port) as eve,
+        ):
+            await eve.ask(replace(eve.hello(), observes_limit=True))
+            if is_first:
+                await eve.ask(Create())
+                await eve.append(bytes(17_000))
+            await eve.read()
+            assert "limit of 10,000 bytes" in (await refusal_of(eve, bytes(3000))).message
+
+
 @pytest.mark.parametrize(
     "option, reason, sentence",
     [
