@@ -291,7 +291,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "web/_shell/storage/pending_changes.py",
         "            self[number + shift] = found[number + shift] = record",
         "            found[number + shift] = record\n"
-        '            put_item(self._area, f"{self._prefix}{number + shift}", record.decode("latin-1"))',
+        '            key = f"{self._prefix}{number + shift}"\n'
+        '            put_item(self._area, key, record.decode("latin-1"))',
     ),
     Mutant(
         "a copy loses its timers",

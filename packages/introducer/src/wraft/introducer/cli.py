@@ -136,7 +136,7 @@ _LIMITS = {
 }
 
 _KEEPER_LIMITS = {
-    "copy_bytes": "maximum size of one cluster's copy, in bytes",
+    "copy_bytes": "maximum size of one cluster's state, in bytes",
     "total_bytes": "maximum size of all copies, in bytes",
     "address_copies": "maximum new copies per day per client address",
     "address_percent": "maximum share of the space for the copies that one client address created",
