@@ -33,7 +33,9 @@ def test_wrappers_have_the_capabilities_of_what_they_wrap() -> None:
     assert capabilities(Metrics().measure(storage, "a")) == capabilities(storage) != set()
     transport = Network(listen="127.0.0.1:0").make_transport("0123456789abcdef" * 2)
     wrapped = PartitionedTransport(transport, Partitions())
-    assert capabilities(wrapped) == capabilities(transport) != set()
+    assert capabilities(transport) != set()
+    # The wrapper can also hold a transport to keepers.
+    assert capabilities(wrapped) == capabilities(transport) | {interfaces.KeepingTransport}
     assert wrapped.stats() == {}
     assert parts_of(wrapped) == parts_of(transport)
 

@@ -17,6 +17,7 @@ from wraft.web._shell.model.borrowed_state import BorrowedState, Stopwatch
 from wraft.web._shell.model.deletions import Deletions
 from wraft.web._shell.model.handover import KeeperHandover
 from wraft.web._shell.model.link_rotation import LinkRotation, has_newer_link
+from wraft.web._shell.session.refusals import Refusals
 from wraft.web._shell.storage.catalogue import announce_origin
 from wraft.web._shell.storage.cluster_store import MAX_TITLE, Evict, has_data
 from wraft.web._shell.ui import connection
@@ -27,7 +28,6 @@ from wraft.web._shell.ui.menu import AfterStop, Menu, status_rows
 from wraft.web._shell.ui.messages import Question, button
 from wraft.web._shell.ui.new_link import NewLinkDialog
 from wraft.web._shell.ui.overview import origin_text
-from wraft.web._shell.ui.refusals import Refusals
 from wraft.web._shell.ui.screen import Facts, Screen, decide, recovery_notes
 
 if TYPE_CHECKING:
