@@ -4,6 +4,7 @@ Only a signal can do that without slowing the code down. SIGVTALRM and its timer
 program, so they are borrowed for one call and then restored.
 """
 
+import gc
 import signal
 import threading
 from collections.abc import Callable
@@ -32,6 +33,9 @@ def call_with_time_limit(work: Callable[[], T], seconds: float) -> T:
 
     host_timer = signal.setitimer(signal.ITIMER_VIRTUAL, 0)
     host_handler = signal.signal(signal.SIGVTALRM, interrupt)
+    # A collection would count as the work's time, and its finalizers would swallow the exception.
+    was_collecting = gc.isenabled()
+    gc.disable()
     try:  # No context manager: a late signal would interrupt its `__exit__`.
         is_working = True
         signal.setitimer(signal.ITIMER_VIRTUAL, seconds, seconds)
@@ -43,6 +47,8 @@ def call_with_time_limit(work: Callable[[], T], seconds: float) -> T:
         signal.signal(signal.SIGVTALRM, signal.SIG_IGN)
         signal.signal(signal.SIGVTALRM, host_handler)
         signal.setitimer(signal.ITIMER_VIRTUAL, *host_timer)
+        if was_collecting:
+            gc.enable()
 
 
 def call_untimed(work: Callable[[], T]) -> T:
