@@ -11,6 +11,8 @@ from itertools import islice
 from math import ceil
 from typing import TYPE_CHECKING, Any, Final, cast
 
+import msgspec
+
 from wraft.core import (
     Call,
     CommandFailed,
@@ -22,10 +24,11 @@ from wraft.core import (
     Refused,
     Status,
 )
+from wraft.core.errors import QuotaExceeded
 from wraft.core.unstable import Codec, Guess, require_proposable
 from wraft.web._shell.model.presence import MARK, Presence
 from wraft.web._shell.page.urls import format_fragment, parse_fragment
-from wraft.web._shell.ui.errors import failed_write, obsolete_change
+from wraft.web._shell.ui.errors import failed_write, obsolete_change, refused_change
 from wraft.web._shell.ui.people import PeopleBar
 from wraft.web._shell.ui.saving import CONNECTING
 from wraft.web._view.introspection import uses_sender
@@ -161,7 +164,7 @@ class MemberRoom(BaseRoom):
         self._held: list[_HeldCommand] | None = None
         """The commands that wait while the user is being asked who their sender is."""
         self.propose_quietly = partial(self.propose, is_quiet=True)
-        self._obsolete_text = ""
+        self._discarded_text = ""
         self._refusal: str | None = None
         """The message about the last refused change, or ""; None before the first change."""
         self._state_type: type = type(node.state)
@@ -266,17 +269,17 @@ class MemberRoom(BaseRoom):
         if change.error is not None and change.is_obsolete:
             self._node.host.discard(change)
             is_unknown = isinstance(change.error, OutcomeUnknown)
-            self._report_obsolete(obsolete_change(change.command, is_unknown=is_unknown))
+            self._report_discarded(obsolete_change(change.command, is_unknown=is_unknown))
         else:
             self._on_end(change.error)
 
-    def _report_obsolete(self, text: str) -> None:
+    def _report_discarded(self, text: str) -> None:
         """Use one message for all, because it has the only copy and few messages are shown."""
         messages = self._document.messages
-        if any(message.text == self._obsolete_text for message in messages.messages):
-            messages.dismiss(self._obsolete_text)
-            text = f"{self._obsolete_text} {text}"
-        self._obsolete_text = text
+        if any(message.text == self._discarded_text for message in messages.messages):
+            messages.dismiss(self._discarded_text)
+            text = f"{self._discarded_text} {text}"
+        self._discarded_text = text
         messages.show(text)
 
     def propose(self, command: Any, *, is_quiet: bool = False) -> asyncio.Future[Any]:
@@ -346,11 +349,16 @@ class MemberRoom(BaseRoom):
 
     def _on_end(self, outcome: Any, *, is_quiet: bool = False) -> None:
         if isinstance(outcome, RaftError):
-            if not self._keeps_refused:
-                for change in self._node.host.queued:
-                    if change.error is outcome:
-                        self._node.host.discard(change)
-            if not (is_quiet and isinstance(outcome, Refused)):
+            queued = () if self._keeps_refused else self._node.host.queued
+            discarded = [change for change in queued if change.error is outcome]
+            for change in discarded:
+                self._node.host.discard(change)
+            if discarded and isinstance(outcome, QuotaExceeded):
+                self.refresh()
+                for change in discarded:
+                    command = msgspec.to_builtins(change.command)
+                    self._report_discarded(refused_change(command, outcome))
+            elif not (is_quiet and isinstance(outcome, Refused)):
                 self._on_failure(outcome)
 
     def _on_propose(self) -> None:
