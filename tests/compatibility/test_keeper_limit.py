@@ -27,6 +27,13 @@ def test_the_size_granted_to_a_copy_is_read_and_written_as_before():
     assert extends_msgpack(msgspec.msgpack.encode(COPY), sample("copy"))
 
 
+def test_the_space_for_a_copy_is_read_and_written_as_before():
+    copy = frames.Copy(None, 700, 1000, 30, available_bytes=800)
+    data = bytes.fromhex(kept("keeper-space.json")["copy"])
+    assert frames.decode_keeper_frame(data) == copy
+    assert extends_msgpack(frames.encode_frame(copy), data)
+
+
 def test_a_command_that_the_leader_has_removed_fails_alone():
     ledger = Ledger()
     _, _, (removed, applied) = StateMachine(ledger).apply(sample("entry"))

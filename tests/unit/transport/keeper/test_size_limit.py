@@ -3,7 +3,9 @@
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from functools import partial
 
+import msgspec
 import pytest
 from msgspec import Struct
 from msgspec.structs import replace
@@ -12,9 +14,11 @@ from tests.unit.keeper.running import ignore_limits
 from tests.unit.transport.keeper.keepers import LIMITS, Room, id_of, look_at
 from tests.waiting import eventually
 from wraft.core import Config, Context, Node, command
+from wraft.core._state_machine import SessionCommands, StateMachine, encode_session_commands
 from wraft.core.errors import QuotaExceeded
 from wraft.core.memory import MemoryStorage
 from wraft.keeper import Limits
+from wraft.transport.keeper import frames
 
 pytestmark = pytest.mark.real_clock
 
@@ -47,6 +51,8 @@ def limit(size: int) -> Limits:
 @pytest.fixture(autouse=True)
 def _measure_soon(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("wraft.core._driver.keeper_limit._MIN_INTERVAL", 0.01)
+    monkeypatch.setattr("wraft.keeper._server._SPACE_SECONDS", 0)
+    monkeypatch.setattr("wraft.keeper._server._IDLE_SPACE_SECONDS", 0)
 
 
 @asynccontextmanager
@@ -190,3 +196,96 @@ async def test_a_cluster_that_an_older_leader_has_filled_can_be_emptied(room: Ro
         assert ann.state.texts == {}
         assert [change.command.name for change in ann.host.queued] == ["8", "9"]
         await ann.propose(Notes.put("new", LARGE))
+
+
+# --- a command that is sent twice -----------------------------------------------------------------
+
+
+@pytest.mark.parametrize("is_dropped_first", [False, True])
+def test_the_first_of_a_dropped_and_an_intact_copy_decides(*, is_dropped_first: bool) -> None:
+    put, remove = map(msgspec.msgpack.encode, (Notes.put("a", "x"), Notes.remove("b", "y")))
+    copies = [(put, remove), (b"", remove)]
+    first, second = (
+        encode_session_commands(SessionCommands("ann", 1, 1, commands))
+        for commands in (reversed(copies) if is_dropped_first else copies)
+    )
+    notes = Notes({"b": "y"})
+    machine = StateMachine(notes)
+    _, _, outcomes = machine.apply(first)
+    digest = machine.digest()
+    assert [outcome.has_failed for outcome in outcomes] == [is_dropped_first, False]
+    for member in machine.copy(), machine:
+        assert member.apply(second)[2] == outcomes
+        assert member.digest() == digest
+    assert notes.texts == ({} if is_dropped_first else {"a": "x"})
+
+
+@pytest.mark.parametrize("limits", [(100_000, 900_000), (900_000, 100_000)])
+async def test_the_next_leader_with_another_limit_does_not_change_an_outcome(
+    room: Room, limits: tuple[int, int]
+) -> None:
+    keeper = await room.add_keeper(limits=limit(limits[0]))
+    queue: dict[int, bytes] = {}
+    async with visit(room, "ann", queue) as ann:
+        keeper.tamper = lambda frame: [] if isinstance(frame, frames.Raft) else [frame]
+        before = ann.status().log.last_index
+        ann.host.enqueue(Notes.put("a", LARGE), None)
+        await eventually(lambda: ann.status().log.last_index > before)
+    assert queue, "ann has not learned the outcome"
+    keeper.tamper = lambda frame: [frame]
+    await keeper.restart(limits=limit(limits[1]))
+    async with visit(room, "bob") as bob:
+        is_applied = await bob.read(lambda notes: "a" in notes.texts)
+        assert is_applied == (limits[0] > len(LARGE))
+        await bob.propose(Notes.remove("a", LARGE))
+        async with visit(room, "ann", queue) as ann:
+            await eventually(lambda: all(change.error for change in ann.host.queued))
+            errors = [type(change.error) for change in ann.host.queued]
+            assert errors == ([] if is_applied else [QuotaExceeded])
+            assert await ann.read(lambda notes: notes.texts) == {}
+
+
+# --- a keeper that runs out of space --------------------------------------------------------------
+
+
+@pytest.mark.parametrize("total, percent", [(3_000_000, 100), (60_000_000, 5), (14_000_000, 100)])
+async def test_deleting_works_when_the_total_or_a_share_is_used_up(
+    room: Room, total: int, percent: int
+) -> None:
+    limits = replace(LIMITS, total_bytes=total, address_percent=percent)
+    server = (await room.add_keeper(limits=limits)).server
+    if percent < 100:
+        connect = partial(server.connect, address="192.0.2.1")
+        server.connect = lambda socket, _address: connect(socket)
+    async with visit(room, "ann") as ann, visit(room, "bob") as bob:
+        count = await fill(bob)
+        await eventually(lambda: ann.status().quota.alarm and bob.status().quota.alarm)
+        for number in range(count):
+            await bob.propose(Notes.remove(str(number), LARGE))
+        assert await fill(bob) == count > 2
+    assert server.statistics().stored_bytes <= total * percent / 100
+
+
+async def test_small_deletions_work_without_any_free_space(room: Room) -> None:
+    keeper = await room.add_keeper()
+    async with visit(room, "ann") as ann:
+        await ann.propose_many([Notes.put(str(number), "x" * 1000) for number in range(40)])
+    await keeper.restart(limits=replace(LIMITS, total_bytes=1))
+    async with visit(room, "bob") as bob:
+        with pytest.raises(QuotaExceeded):
+            await bob.propose(Notes.put("more", LARGE))
+        for number in range(40):
+            await bob.propose(Notes.remove(str(number), "x" * 1000))
+        await keeper.restart(limits=LIMITS)
+        await eventually(lambda: bob.status().quota.quota_bytes == LIMITS.copy_bytes)
+        await bob.propose(Notes.put("more", LARGE))
+        assert list(bob.state.texts) == ["more"]
+
+
+async def test_one_full_keeper_among_three_refuses_nothing(room: Room) -> None:
+    for total in 500_000, LIMITS.total_bytes, LIMITS.total_bytes:
+        await room.add_keeper(limits=replace(LIMITS, total_bytes=total))
+    async with visit(room, "ann") as ann:
+        for number in range(3):
+            await ann.propose(Notes.put(str(number), LARGE))
+        assert len(ann.state.texts) == 3

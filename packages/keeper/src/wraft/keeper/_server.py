@@ -61,6 +61,10 @@ _MAX_ENTRIES: Final = 4096
 _REFUSAL_SECONDS: Final = 1.0
 """The minimum interval between rejections of requests, which a leader repeats with each
 heartbeat."""
+_SPACE_SECONDS: Final = 1.0
+"""The minimum interval between checks of the space for a copy, because summing a share is slow."""
+_IDLE_SPACE_SECONDS: Final = 30.0
+"""The same for a copy that does not change."""
 _SWEEP_SECONDS: Final = 3600.0
 _SWEEP_COPIES: Final = 16
 """How many expired copies are deleted before members get their turn."""
@@ -111,6 +115,10 @@ class _Room:
         """Only the thread of the database uses it."""
         self.refused_at = inf
         """Since when its entries are rejected. Likewise only for that thread."""
+        self.space_checked_at = -inf
+        """Likewise only for that thread."""
+        self.available_bytes = 0
+        """What the members know as `Copy.available_bytes`."""
         self.keeper_id: NodeId | None = None
         """The id of the copy that the members know."""
         self.is_closed = False
@@ -129,6 +137,8 @@ class _Outcome(NamedTuple):
     has_changed: bool = False
     is_closed: bool = False
     secret: bytes = b""
+    available_bytes: int | None = None
+    """None if it was not checked."""
 
 
 class KeeperServer:
@@ -352,7 +362,7 @@ class KeeperServer:
                 )
             except RejectionError as refusal:
                 room.refused_at = min(room.refused_at, now)
-                return _describe(copy, refusal)
+                return _with_space(_describe(copy, refusal), copy, room, _SPACE_SECONDS)
             if copy.state.last_index > before.last_index:
                 room.refused_at = inf
             if isinstance(reply, FetchReply):
@@ -362,9 +372,11 @@ class KeeperServer:
             payloads = (encode_message(message, head) for message in (reply, repair) if message)
             answer = [encode_frame(frames.Raft(keeper_id, payload)) for payload in payloads]
             has_changed = copy.state is not before
-            return _describe(copy, answer)._replace(
+            outcome = _describe(copy, answer)._replace(
                 term_before=before.term, has_changed=has_changed
             )
+            interval = _SPACE_SECONDS if has_changed else _IDLE_SPACE_SECONDS
+            return _with_space(outcome, copy, room, interval)
 
         self._add(connection, room, work, request_bytes=size)
         self._statistics.requests += 1
@@ -376,7 +388,8 @@ class KeeperServer:
         if copy is not None and copy.number not in self._scrubbed:
             self._scrubbed.add(copy.number)  # First, so that a failure cannot lock members out.
             copy.scrub()
-        return _describe(copy)
+        available = None if copy is None else copy.available_bytes()
+        return _describe(copy)._replace(available_bytes=available)
 
     def _create(self, room: bytes, address: str | None, transaction: Transaction) -> _Outcome:
         copy = transaction.find(room)
@@ -395,7 +408,7 @@ class KeeperServer:
             copy = transaction.create(room, address)
             if address is not None:
                 self._created[address] += 1
-        return _describe(copy)
+        return _describe(copy)._replace(available_bytes=copy.available_bytes())
 
     def _close(self, room: bytes, address: str | None, transaction: Transaction) -> _Outcome:
         self._create(room, address, transaction)  # A mark has the limits of a copy.
@@ -456,9 +469,14 @@ class KeeperServer:
         room.keeper_id = outcome.keeper_id
         room.is_closed = outcome.is_closed
         room.term = outcome.term
-        receivers = (
-            [member for member in room.members.values() if member.is_greeted] if is_other else []
-        )
+        is_resized = outcome.available_bytes not in (None, room.available_bytes)
+        if is_other or is_resized:
+            room.available_bytes = outcome.available_bytes or 0
+        receivers = [
+            member
+            for member in (room.members.values() if is_other or is_resized else ())
+            if member.is_greeted and (is_other or member.observes_limit)
+        ]
         if asker is not None and not asker.is_closed and asker not in receivers:
             receivers.append(asker)
         if not receivers:
@@ -471,6 +489,7 @@ class KeeperServer:
             limits.days,
             room.is_closed,
             outcome.secret,
+            room.available_bytes,
         )
         for member in receivers:
             member.socket.admit(None if outcome.keeper_id is None else frames.MAX_FRAME_BYTES)
@@ -614,6 +633,15 @@ def _describe(copy: StoredCopy | None, answer: Sequence[bytes] | RejectionError 
         return _Outcome(is_closed=True)
     term = copy.state.term
     return _Outcome(copy.keeper_id, copy.used_bytes, term, term, answer, secret=copy.secret)
+
+
+def _with_space(outcome: _Outcome, copy: StoredCopy, room: _Room, interval: float) -> _Outcome:
+    """Add the space for a copy, unless that was checked within the last `interval` seconds."""
+    now = time.monotonic()
+    if now < room.space_checked_at + interval:
+        return outcome
+    room.space_checked_at = now
+    return outcome._replace(available_bytes=copy.available_bytes())
 
 
 def _count_entries(header: Header, request: KeeperRequest) -> int:

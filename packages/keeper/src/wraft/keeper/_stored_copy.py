@@ -18,6 +18,10 @@ Reserves are not shared, because the keeper cannot tell a real election from an 
 copy has an *allowance*: its size plus `OWN_RESERVE`. `Limits.total_bytes` counts the allowance
 twice, to leave space for an incoming snapshot. On a full keeper no allowance grows, but each copy
 can still use its own. The same applies to the copies of an address that has used up its share.
+
+Before it comes to that, leaders are told how large a state there is still space for
+(`StoredCopy.available_bytes`), and refuse growth. That leaves `_HEADROOM` for large deletions. It
+is only advice: if others use up the headroom, small deletions still fit into `OWN_RESERVE`.
 """
 
 import logging
@@ -46,7 +50,11 @@ COPY_BYTES: Final = 4096
 """The size charged for the row of a copy or marker. Every field of its `KeeperState` is bounded."""
 OWN_RESERVE: Final = 32 << 10
 """Enough for about a hundred elections, or for the configurations that replace the keeper."""
+_EMPTY_COPY: Final = COPY_BYTES + 2 * OWN_RESERVE
 SMALLEST_RESERVE: Final = 1 << 20
+_HEADROOM: Final = 4 << 20
+"""The end of the total and of each share, which new copies and growing states leave free. Two of
+the largest commands fit, each counted twice."""
 DISK_RESERVE: Final = 64 << 20
 """For the write-ahead log."""
 
@@ -160,7 +168,8 @@ class Transaction:
         :raises RejectionError: the keeper is full, or the share is used up
         """
         owner = None if address is None else _checksum(address) & 0xFFFF
-        self.take_space(COPY_BYTES + 2 * OWN_RESERVE, owner)
+        # In the headroom, a cluster that works without a keeper could no longer grow.
+        self.take_space(_EMPTY_COPY, owner, spares_headroom=True)
         number = secrets.randbits(63)
         secret = secrets.token_bytes(32)
         head = (number, secret, _encode(KeeperState()))
@@ -206,26 +215,36 @@ class Transaction:
             self._totals = int(copies or 0), int(size or 0)
         return self._totals[0] + self._added_copies, self._totals[1] + self._added_bytes
 
-    def take_space(self, size: int, owner: int | None) -> None:
+    def take_space(self, size: int, owner: int | None, *, spares_headroom: bool = False) -> None:
         """Reserve space for new bytes.
 
         :raises RejectionError: the keeper is full, or `owner` has used up its share
         """
+        for free, headroom, reason, message in self._budgets(owner):
+            if size > free - (headroom if spares_headroom else 0):
+                raise RejectionError(reason, message)
+        self._added_bytes += size
+
+    def spare_space(self, owner: int | None) -> int:
+        """Return the free bytes outside the headroom; negative if some of that is in use."""
+        return int(min(free - headroom for free, headroom, *_ in self._budgets(owner)))
+
+    def _budgets(self, owner: int | None) -> Iterator[tuple[float, float, str, str]]:
+        """Yield the free bytes, the headroom and the rejection of the total, then of the share."""
         if self._capacity is None:
             # Pages can be half empty, so what is counted can take twice as much of the disk.
             self._capacity = (self.database.capacity() - DISK_RESERVE) / 2
         space = min(self.limits.total_bytes, self._capacity)
-        if self.totals()[1] + size > space:
-            raise RejectionError("full", FULL)
+        yield space - self.totals()[1], _headroom_of(space), "full", FULL
         if owner is not None:
             ((copies, allowances),) = self.database.execute(
                 "SELECT COUNT(*), SUM(allowance) FROM keeper_copies WHERE owner = ?", (owner,)
             )
             # Each copy can grow by a step unchecked, and the rows lack this transaction's growth.
             used = copies * (COPY_BYTES + 2 * _SHARE_STEP) + 2 * int(allowances or 0)
-            if used + max(self._added_bytes, 0) + size > space * self.limits.address_percent / 100:
-                raise RejectionError("quota", _SHARE_USED)
-        self._added_bytes += size
+            share = space * self.limits.address_percent / 100
+            free = share - used - max(self._added_bytes, 0)
+            yield free, _headroom_of(share), "quota", _SHARE_USED
 
     def free_space(self, size: int) -> None:
         self._added_bytes -= size
@@ -287,6 +306,7 @@ class StoredCopy:
 
     def _set_limits(self, *, observes_limit: bool) -> None:
         limit = self._transaction.limits.copy_bytes
+        self._observes_limit = observes_limit
         if not observes_limit:
             self._limit, self._with_reserve = limit, limit + max(limit, SMALLEST_RESERVE)
             return
@@ -299,6 +319,12 @@ class StoredCopy:
         base = max(limit, granted)
         reserve = max(base, 4 * SMALLEST_RESERVE)  # Several of the largest commands must fit.
         self._limit, self._with_reserve = base + reserve * 3 // 4, base + reserve
+
+    def available_bytes(self) -> int:
+        """Return `Copy.available_bytes`. This copy's own growth does not change it."""
+        transaction = self._transaction
+        size = self.allowance - OWN_RESERVE + transaction.spare_space(self._owner) // 2
+        return max(size, 1) if size < transaction.limits.copy_bytes else 0
 
     def close(self) -> None:
         """Replace the copy with a marker, which expires like a copy."""
@@ -438,6 +464,8 @@ class StoredCopy:
         share = reserve or earned
         if self.used_bytes + size > self._limit + share * (self._with_reserve - self._limit):
             raise self._quota_error()
+        if self._observes_limit and not reserve:
+            reserve = 0.25  # These do not grow the state, so a snapshot frees that space again.
         self._make_room(self.used_bytes, size, reserve=reserve)
         self.used_bytes += size
         rows = [(entry.index, entry.term, entry.kind, entry.data) for entry in entries]
@@ -524,6 +552,11 @@ class StoredCopy:
             " and eventually not at all. Nothing is lost. Delete what you no longer need, or ask"
             " the owner of the site for more space.",
         )
+
+
+def _headroom_of(space: float) -> float:
+    """A small total or share is split evenly between the states and their deletions."""
+    return min(_HEADROOM, max(space - _EMPTY_COPY, 0) / 2)
 
 
 def _checksum(*values: object) -> int:

@@ -135,11 +135,13 @@ class SelectiveTransport(Protocol):
 class KeepingTransport(Protocol):
     """A Transport whose peers include keepers, which store only so much."""
 
-    def observe_limits(self, callback: Callable[[NodeId, int], None]) -> None:
+    def observe_limits(self, callback: Callable[[NodeId, int, int], None]) -> None:
         """Report each keeper's size limit in bytes. Called once, before `start`.
 
-        Call `callback(keeper, limit)` on the event loop's thread, before the keeper becomes a peer
-        and whenever its limit changes. The leader then refuses commands that would exceed it.
+        Call `callback(keeper, limit, available)` on the event loop's thread, before the keeper
+        becomes a peer and after each change. `available` is the size that it has space for now, at
+        most `limit`. The leader refuses commands that would exceed any keeper's limit, or for which
+        no majority has space.
         """
         ...
 

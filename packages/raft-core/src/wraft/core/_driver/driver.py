@@ -642,9 +642,9 @@ class Driver:
     def _enqueue(self, item: Input) -> None:
         self._inbox.append(item)
 
-    def on_keeper_limit(self, keeper: NodeId, limit: int) -> None:
+    def on_keeper_limit(self, keeper: NodeId, limit: int, available: int) -> None:
         """See `KeepingTransport.observe_limits`."""
-        self.keeper_limit.on_limit(keeper, limit)
+        self.keeper_limit.on_limit(keeper, limit, available)
         self._pump()
 
     def halt(self, error: RaftError) -> None:

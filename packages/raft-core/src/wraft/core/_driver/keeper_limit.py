@@ -11,6 +11,7 @@ stored it, and a member that does not know the keepers' limit would apply what t
 
 import logging
 from collections.abc import Callable, Iterator
+from heapq import nlargest
 from itertools import groupby
 from math import inf
 from typing import Final
@@ -57,8 +58,8 @@ class KeeperLimit(Timed):
         compaction: Compaction,
         clock: Callable[[], float],
     ) -> None:
-        self.limits: dict[NodeId, int] = {}
-        """The latest limit that each keeper has reported, in bytes."""
+        self.limits: dict[NodeId, tuple[int, int]] = {}
+        """The limit and the available size that each keeper has last reported, in bytes."""
         self.size: int | None = None
         """The size of the state at the latest measurement, or None if it is unknown."""
         self._raft = raft
@@ -75,16 +76,22 @@ class KeeperLimit(Timed):
 
     @property
     def limit(self) -> int:
-        """The smallest limit, so that every voting keeper can store the state; 0 for none."""
-        voting = self._raft.configuration.keepers
-        return min((limit for keeper, limit in self.limits.items() if keeper in voting), default=0)
+        """The size that every voting keeper allows, and a majority has space for; 0 for none.
 
-    def on_limit(self, keeper: NodeId, limit: int) -> None:
+        A keeper that has run out of space is a failure, which the others are there to mask.
+        """
+        voting = self._raft.configuration.keepers
+        if not (known := [sizes for keeper, sizes in self.limits.items() if keeper in voting]):
+            return 0
+        limits, available = zip(*known, strict=True)
+        return int(min(*limits, *nlargest(len(voting) // 2 + 1, available)))
+
+    def on_limit(self, keeper: NodeId, limit: int, available: int) -> None:
         """Note what a keeper has reported."""
         voting = self._raft.configuration.keepers
         if len(self.limits) > _MAX_KEEPERS:  # A server can claim one new copy after another.
             self.limits = {known: self.limits[known] for known in voting if known in self.limits}
-        self.limits[keeper] = limit
+        self.limits[keeper] = limit, available
         self._raft.keepers.screen = self.screen
         self.wake_by(self._clock() + self._interval)
 

@@ -150,6 +150,8 @@ class KeeperInfo(Struct, frozen=True):
     """The keeper reports that the invite link was replaced, so it will store no copy."""
     only_relays: bool = False
     """The cluster key is devices-only, so any claim of a copy or a replaced link is ignored."""
+    available_bytes: int = 0
+    """The size of the largest state that it has space for, if less than `max_bytes`; else 0."""
 
 
 class KeeperChanged(Struct, frozen=True, tag=True):
@@ -567,6 +569,7 @@ class KeeperConnection:
             keeper_id=copy.keeper_id,
             used_bytes=copy.used_bytes,
             max_bytes=copy.max_bytes,
+            available_bytes=copy.available_bytes,
             days=copy.days,
             is_closed=copy.is_closed,
         )

@@ -107,7 +107,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         self._token = token or ""
         self._settings = settings
         self._excluded: frozenset[str] = frozenset()
-        self._on_limit: Callable[[str, int], None] = lambda _keeper, _limit: None
+        self._on_limit: Callable[[str, int, int], None] = lambda *_: None
 
     @property
     def keepers(self) -> tuple[KeeperInfo, ...]:
@@ -116,7 +116,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
             return self._unconnected
         return tuple(keeper.info for keeper in self._mesh.keepers)
 
-    def observe_limits(self, callback: Callable[[str, int], None]) -> None:
+    def observe_limits(self, callback: Callable[[str, int, int], None]) -> None:
         """Report each keeper's size limit. See wraft.core's `KeepingTransport`."""
         self._on_limit = callback
 
@@ -386,7 +386,7 @@ class _Mesh(Owner):
         self,
         callbacks: Callbacks[KeeperEvent],
         interval: float,
-        on_limit: Callable[[str, int], None],
+        on_limit: Callable[[str, int, int], None],
     ) -> None:
         self.callbacks = callbacks
         self.copies: dict[str, KeeperConnection] = {}
@@ -427,9 +427,10 @@ class _Mesh(Owner):
         if self.callbacks.stopped:
             return
         info = keeper.info
-        is_news = (info.keeper_id, info.max_bytes) != (before.keeper_id, before.max_bytes)
-        if is_news and info.keeper_id and info.max_bytes:
-            self._on_limit(info.keeper_id, info.max_bytes)
+        limits = info.max_bytes, info.available_bytes
+        is_news = limits != (before.max_bytes, before.available_bytes)
+        if (is_news or info.keeper_id != before.keeper_id) and info.keeper_id and info.max_bytes:
+            self._on_limit(info.keeper_id, info.max_bytes, info.available_bytes or info.max_bytes)
         known = self.copies
         # Two addresses that prove the same id lead to one keeper, which has one vote.
         self.copies = {

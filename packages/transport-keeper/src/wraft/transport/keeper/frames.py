@@ -79,6 +79,8 @@ class Copy(Struct, frozen=True, array_like=True, tag=3):
     days: Count
     is_closed: bool = False
     secret: Annotated[bytes, Meta(max_length=64)] = b""
+    available_bytes: Count = 0
+    """The size of the largest state that it has space for, if less than `max_bytes`; else 0."""
 
 
 class Create(Struct, frozen=True, array_like=True, tag=4):
