@@ -185,3 +185,14 @@ def test_another_version_restores_its_slots_and_bookings_but_replaces_no_booking
             visit.replica.propose(command, is_owner=True)
     assert list(missing_items(visit.state, other)) == [("Drill: Bo", None)]
     assert list(missing_items(visit.state, Plan("Tools"))) == [("Title: Tools", None)]
+
+
+def test_a_guest_restores_their_lost_booking_but_not_one_that_was_freed(visit: Visit[Plan]) -> None:
+    propose = partial(visit.replica.propose, sender="Ben")
+    restore = Plan.restore("1", Slot("Ladder", "Ben", "Ben"))
+    propose(restore)
+    assert "Ladder Ben" in visit.windows[0].text
+    visit.windows[0].room.do.free("1", "Ben")
+    with pytest.raises(Refused, match="has freed Ladder"):
+        propose(restore)
+    assert "Ladder Free" in visit.windows[0].text

@@ -705,6 +705,17 @@ def test_a_change_that_loses_to_an_edit_asks_what_to_do(
     assert not ann.room.changes
 
 
+def test_a_lost_deletion_still_asks_when_the_title_is_back(ann: Page, ben: Page) -> None:
+    ann.go_offline()
+    ann.click("Delete: B")
+    edit(ben, "B", "X")
+    ann.go_online()
+    edit(ben, "X", "B")
+    assert "B Not deleted" in ann.text
+    ann.click("Delete anyway")
+    assert items(ann) == items(ben) == "A C"
+
+
 def test_each_item_that_was_not_cleared_is_decided_separately(ann: Page, ben: Page) -> None:
     ben.click("Mark all as complete")
     ann.go_offline()

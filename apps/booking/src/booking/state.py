@@ -22,6 +22,8 @@ class Plan(Struct):
     slots: dict[str, Slot] = {}
     notices: dict[str, list[str]] = {}
     """By person, what an organiser has done to their slots, until they have read it."""
+    freed: dict[str, str] = {}
+    """By slot, the last person from whom an organiser has taken it."""
 
     @command
     def rename(self, context: Context, title: str) -> None:
@@ -63,6 +65,8 @@ class Plan(Struct):
         elif not current.holder:
             if slot.holder != context.sender and not context.is_owner:
                 raise Refused("Only the organiser can book a slot for somebody else.")
+            if self.freed.get(id) == slot.holder and not context.is_owner:
+                raise Refused(f"The organiser has freed {current.label}.")
             self.slots[id] = Slot(current.label, slot.holder, slot.name)
 
     @command
@@ -72,6 +76,8 @@ class Plan(Struct):
         if slot.holder not in ("", context.sender):
             raise Refused(f"{slot.name} was faster: {slot.label} is taken.")
         self.slots[id] = Slot(slot.label, context.sender, name[:MAX_LENGTH])
+        if self.freed.get(id) == context.sender:
+            del self.freed[id]
 
     @command
     def free(self, context: Context, id: str, holder: str) -> None:
@@ -80,6 +86,7 @@ class Plan(Struct):
         if (slot := self.slots.get(id)) and slot.holder == holder:  # not a later holder's
             self.slots[id] = Slot(slot.label)
             if context.sender != holder:
+                self.freed[id] = holder
                 self._notify(holder, f"The organiser has freed your slot “{slot.label}”.")
 
     @command
@@ -88,6 +95,7 @@ class Plan(Struct):
             raise Refused("Only the organiser can remove slots.")
         if (slot := self.slots.pop(id, None)) and slot.holder:
             raise Refused(f"{slot.name} has taken {slot.label} meanwhile, so it stays.")
+        self.freed.pop(id, None)
 
     @command
     def dismiss(self, context: Context, notice: str) -> None:

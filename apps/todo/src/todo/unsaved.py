@@ -184,8 +184,10 @@ def _find_spared(change: Change, todos: dict[str, Todo]) -> dict[str, Note]:
             if todo.title != old.title and todo.completed != completed:
                 message = f"Not marked as {status(completed)}: {cause}."
                 notes[id] = Note(error=message, kind="mark")
-        elif todo != old:
-            if todo.title == old.title:
+        elif id in todos:
+            if todo == old:
+                cause = "somebody else had changed this for a while"
+            elif todo.title == old.title:
                 cause = f"somebody else has marked this as {status(todo.completed)}"
             notes[id] = Note(error=f"Not deleted: {cause}.", kind="removal")
     return notes

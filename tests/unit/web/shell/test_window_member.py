@@ -134,7 +134,7 @@ async def test_a_change_that_was_refused_before_the_room_existed_is_reported(
         change = node.host.enqueue(Add(13), lambda _: None)
         await until(lambda: change.error is not None, "it was not refused", 60)
         make_member(html, node).continue_changes()
-    assert "13 is not counted" in html.lines[0]
+    assert "13 is not counted. It contained 13." in html.lines[0]
     assert queue == {}
 
 

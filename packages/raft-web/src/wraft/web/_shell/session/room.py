@@ -270,8 +270,8 @@ class MemberRoom(BaseRoom):
             self._node.host.discard(change)
             is_unknown = isinstance(change.error, OutcomeUnknown)
             self._report_discarded(obsolete_change(change.command, is_unknown=is_unknown))
-        else:
-            self._on_end(change.error)
+        else:  # The field in which it was typed is gone.
+            self._on_end(change.error, is_quoted=True)
 
     def _report_discarded(self, text: str) -> None:
         """Use one message for all, because it has the only copy and few messages are shown."""
@@ -347,13 +347,13 @@ class MemberRoom(BaseRoom):
             except RaftError as error:
                 change.done(_as_failure(error))
 
-    def _on_end(self, outcome: Any, *, is_quiet: bool = False) -> None:
+    def _on_end(self, outcome: Any, *, is_quiet: bool = False, is_quoted: bool = False) -> None:
         if isinstance(outcome, RaftError):
             queued = () if self._keeps_refused else self._node.host.queued
             discarded = [change for change in queued if change.error is outcome]
             for change in discarded:
                 self._node.host.discard(change)
-            if discarded and isinstance(outcome, QuotaExceeded):
+            if discarded and (is_quoted or isinstance(outcome, QuotaExceeded)):
                 self.refresh()
                 for change in discarded:
                     command = msgspec.to_builtins(change.command)

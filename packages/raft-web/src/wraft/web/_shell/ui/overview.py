@@ -168,7 +168,7 @@ class Overview:
         actions = h.span(open_, delete, class_="actions")
         origin = origin_of(self._store(bookmark.key))
         where = "the new link" if cluster in self._old_links else "it"
-        pending = h.b("Changes wait here."), f" Open {where} to save them."
+        pending = h.b("Changes wait here."), f" Open {where} to see them."
         text = h.span(
             h.b(title),
             origin is not None
