@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from tests.product.oracle import BrokenPromise
-from tests.product.plans import Plan, generate, shrink
+from tests.product.plans import Plan, generate, shrink, with_episodes
 from tests.product.virtual import processes
 
 if os.environ.get("PYTHONHASHSEED") != "0":  # The order of sets must repeat, too.
@@ -63,7 +63,8 @@ def main() -> int:
     parser.add_argument("--jobs", type=int, help="processes (default: one per CPU)")
     parser.add_argument("--shrink", action="store_true", help="minimize the plans that fail")
     options = parser.parse_args()
-    plans = options.plans or map(generate, range(options.first, options.first + options.seeds))
+    seeds = range(options.first, options.first + options.seeds)
+    plans = options.plans or (with_episodes(generate(seed)) for seed in seeds)
     reached, limits, failures, passed = Counter[str](), Counter[str](), [], 0
     gc.freeze()
     new_pool = partial(multiprocessing.get_context("fork").Pool, maxtasksperchild=1)

@@ -19,6 +19,8 @@ from tests.product.world import Element
 
 _BOT = "bot"
 _UNDECIDED = "Connecting…", "Saving…"
+_STORING_TIME = 0.25
+"""Seconds within which a pending change must be on disk."""
 _FOR_OWNERS = "owner-link", "new-link", "change-kind", "choose-kept", "kept-link"
 
 
@@ -65,9 +67,25 @@ def claims_server(page: Element) -> bool:
     return "You can close this page" in page.text_of("saving")
 
 
+def is_saved(page: Element) -> bool:
+    """Whether the bar and all rows say so."""
+    return page.text_of("saving").startswith("Saved") and all(row.is_saved for row in rows_of(page))
+
+
+def check_refusals_are_admitted(page: Element) -> None:
+    """Check that the bar does not let people leave a refused change, which may be out of sight."""
+    if claims_server(page) and page.find(".failed"):
+        raise BrokenPromise("the page tells the truth", f"unsaved: {page.text_of('.failed')}")
+
+
 def name_on(page: Element) -> str:
     """Return who the bar says that its user is, or "". A name here is its own initial."""
     return page.text_of("own-person").removeprefix("You")
+
+
+def managed_slots(page: Element) -> list[Row]:
+    """Return the slots whose last button frees or removes them, which only an owner is offered."""
+    return [row for row in rows_of(page) if row.element.text.endswith(("Free it", "✕"))]
 
 
 def check_who_is_who(page: Element, names: set[str], *, may_own: bool) -> None:
@@ -141,12 +159,14 @@ class Oracle:
         self._lists: set[frozenset[str]] = set()
         """The items that people's pages have shown together, saved or not."""
         self.deletions: set[str] = set()
-        """The items that must stay deleted, because nothing has happened that brings them back."""
+        """The items and bookings that must stay deleted, because nothing has brought them back."""
+        self._last_deletion = -inf
 
     # --- what people did --------------------------------------------------------------------------
 
     def on_typed(self, fact: str, person: str, link: int, *, replaces: str = "") -> None:
         self._facts.setdefault(fact, _Fact(person, link)).holders[person] = time.monotonic()
+        self.deletions.discard(fact)
         if replaces:
             self._predecessors[fact] = replaces
             self.on_removed(replaces)
@@ -161,6 +181,16 @@ class Oracle:
     def on_removed(self, fact: str) -> None:
         if fact in self._facts:
             self._facts[fact].is_withdrawn = True
+
+    def on_deleted(self, fact: str) -> None:
+        self.deletions.add(fact)
+        self._last_deletion = time.monotonic()
+
+    def on_restoring(self, person: str, *, may_own: bool) -> None:
+        """Somebody may bring back what was deleted, but a guest no booking of somebody else."""
+        self.deletions = {
+            fact for fact in self.deletions if not may_own and fact.partition(": ")[2] not in person
+        }
 
     def on_edit_undone(self, old: str, person: str) -> None:
         for new, predecessor in self._predecessors.items():
@@ -213,14 +243,20 @@ class Oracle:
             fact.destroyed_copies += text.partition(":")[0] in contents
 
     def on_killed(self, person: str, seconds: float, *, only_pending: bool) -> None:
-        """The device has lost what it put into localStorage in its last `seconds`."""
-        self.deletions.clear()
-        for fact in self._facts.values():
-            is_recent = fact.holders.get(person, -inf) > time.monotonic() - seconds
+        """The device has lost its last moment, and the last `seconds` of a journal not on disk."""
+        now = time.monotonic()
+        if not only_pending or self._last_deletion > now - _STORING_TIME:
+            self.deletions.clear()
+        for text, fact in self._facts.items():
+            # A pending tick or booking needs its item, which may have been in that journal.
+            needs_journal = not only_pending and (fact.was_saved or ":" in text)
+            lost_time = seconds if needs_journal else _STORING_TIME
+            is_recent = fact.holders.get(person, -inf) > now - lost_time
             fact.destroyed_copies += not only_pending
             if is_recent and not (only_pending and person in fact.witnesses):
                 del fact.holders[person]
-                fact.limit = "a killed browser lost its last seconds"
+                lost = "seconds" if needs_journal else "moment"
+                fact.limit = f"a killed browser lost its last {lost}"
 
     def on_version_deleted(self, person: str) -> None:
         """Pending items survive this, but a tick or a booking may have needed that version."""
@@ -323,7 +359,7 @@ class Oracle:
         """Check the list on which everybody has ended up."""
         for text in sorted(self.deletions & saved_facts(page)):
             # A deletion removes one row, so only duplicates may remain.
-            if sum(row.text == text for row in rows_of(page)) > self._allowed_duplicates(text):
+            if sum(text in row.facts for row in rows_of(page)) > self._allowed_duplicates(text):
                 raise BrokenPromise("nothing typed vanishes", f"{text} was never deleted")
         for text in sorted(self.still_wanted(self._facts) - saved_facts(page)):
             fact = self._facts[text]

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, TypeVar
 from tests.product.oracle import (
     BrokenPromise,
     Row,
+    check_refusals_are_admitted,
     check_who_is_who,
     claims_server,
     name_on,
@@ -27,7 +28,7 @@ T = TypeVar("T")
 
 GLANCE = 0.06
 """Seconds between two actions of one step."""
-_READING_TIME = 0.8
+READING_TIME = 0.8
 """Seconds. Longer than a double tap."""
 _WRONG_SECRET = "0" * 24
 
@@ -61,12 +62,14 @@ class Person:
         self.is_frozen = self.is_full = False
         self._is_visiting = False
         """The tab shows a separate list, which is not the subject of the story."""
-        self._has_fragile_changes = False
+        self.has_fragile_changes = False
         self._has_said_name = False
         self._names = {name}
-        """Whom this person has confirmed to be. A killed browser can forget that it was undone."""
+        """Whom this person has confirmed to be."""
         self.may_own = False
         """This person has created the list, or has opened its owner link."""
+        self.personal_link = ""
+        """The part from the `#` on, if this person has saved it."""
         self.is_misinformed = False
         """The page's claim about the server is older than a disaster, which it may not know of."""
         self._replaced = ""
@@ -77,8 +80,8 @@ class Person:
         """This person has been outside the page, and so may have sent its address."""
         self._unsent = ""
         """The link that this person has replaced before having any chance to send it."""
-        self._story = story
-        self._oracle = story.oracle
+        self.story = story
+        self.oracle = story.oracle
 
     @property
     def is_present(self) -> bool:
@@ -88,10 +91,10 @@ class Person:
         if not self.is_present:
             return Element("html")
         page = await self.device.look()
-        self._story.note_reached(page)
+        self.story.note_reached(page)
         if (key := self.key_shown()) and not self._is_visiting:
-            if self.key and key not in self._story.keys:
-                self._oracle.on_new_link(*map(self._story.number_of, (self.key, key)))
+            if self.key and key not in self.story.keys:
+                self.oracle.on_new_link(*map(self.story.number_of, (self.key, key)))
                 self._unannounced = "" if self.key == self._unsent else key
             if key == self._unannounced and page.find("saving"):
                 self._unannounced = ""
@@ -99,17 +102,18 @@ class Person:
                     raise BrokenPromise("the page tells the truth", "a new link is not announced")
             self.key = key
             check_who_is_who(page, self._names, may_own=self.may_own)
-            self._oracle.on_page(self.name, page, self._story.number_of(key))
+            check_refusals_are_admitted(page)
+            self.oracle.on_page(self.name, page, self.story.number_of(key))
             self.is_misinformed &= claims_server(page)
-            if self._story.must_be_on_server(self, page) and key == self._story.keys[-1]:
-                self._oracle.on_server_claim(page)
-            self._has_fragile_changes = "Only this tab has them" in page.text_of("message")
+            if self.story.must_be_on_server(self, page) and key == self.story.keys[-1]:
+                self.oracle.on_server_claim(page)
+            self.has_fragile_changes = "Only this tab has them" in page.text_of("message")
         return page
 
     def check_nothing_hidden(self, page: Element) -> None:
         """Check that a page which says "Saved" still shows what it has shown as saved."""
         if page.text_of("saving").startswith("Saved") and not self._is_visiting:
-            for text in sorted(self._oracle.items_stored_by(self.name) - saved_facts(page)):
+            for text in sorted(self.oracle.items_stored_by(self.name) - saved_facts(page)):
                 if text not in {row.text for row in rows_of(page)}:
                     raise BrokenPromise("acknowledged, or loudly refused", f"{text} has vanished")
 
@@ -124,21 +128,21 @@ class Person:
 
     async def click(self, button: Element) -> None:
         page = await self.look()
-        self._story.note(f"{self.name} presses {button.name or button.text or button.attributes}")
+        self.story.note(f"{self.name} presses {button.name or button.text or button.attributes}")
         question = page.text_of("question-title") if button.name == "confirm" else ""
         if button.text in {"Undo", "Add it"} or button.matches(".retry"):
-            self._oracle.deletions.clear()
+            self.oracle.on_restoring(self.name, may_own=self.may_own)
         if button.text == "Add it":
-            self._oracle.on_merge(page)
+            self.oracle.on_merge(page)
         if question.startswith("Delete"):  # It has warned that this is permanent.
-            self._oracle.on_version_deleted(self.name)
+            self.oracle.on_version_deleted(self.name)
         if question.startswith("Keep the"):  # It has warned that saved items may be missing.
-            self._oracle.on_replay_accepted(page)
+            self.oracle.on_replay_accepted(page)
         is_alone = button.name == "make-link" and page.find("without-the-others")
         if is_alone or question.startswith(("Restore from", "Continue with", "Replace")):
-            self._story.on_disaster()
+            self.story.on_disaster()
         await self.device.click(button)
-        await self._story.wait(GLANCE)
+        await self.story.wait(GLANCE)
 
     async def choose(self, entry: str) -> None:
         """Press an entry of the menu."""
@@ -159,7 +163,7 @@ class Person:
                 if name_on(page) in {"", self.name}:
                     return page
                 await self.press("own-person")
-                await self._leave()
+                await self._stop_posing()
             elif dialog.find("own-name"):
                 await self._say_name(dialog)
             else:
@@ -169,18 +173,18 @@ class Person:
     async def _say_name(self, dialog: Element) -> None:
         self._has_said_name = True
         await self.device.enter(dialog.all("own-name")[0], self.name)
-        await self._story.wait(GLANCE)
+        await self.story.wait(GLANCE)
         if (await self.look()).text_of("confirm-person") == f"I am {self.name}":
-            await self._confirm_person()
+            await self.confirm_person()
 
-    async def _confirm_person(self) -> None:
-        await self._story.wait(_READING_TIME)
+    async def confirm_person(self) -> None:
+        await self.story.wait(READING_TIME)
         await self.press("confirm-person")
-        await self._story.wait(_READING_TIME)
+        await self.story.wait(READING_TIME)
 
-    async def _leave(self) -> None:
+    async def _stop_posing(self) -> None:
         await self.press("other-person")
-        await self._story.wait(_READING_TIME)
+        await self.story.wait(READING_TIME)
         await self.press("confirm-leaving")
 
     async def _row(self, number: int, control: str) -> tuple[Row, Element]:
@@ -188,11 +192,12 @@ class Person:
         return row, row.element.all(control)[0]
 
     def _typed(self, fact: str, replaces: str = "") -> None:
-        self._story.note(f"{self.name} enters {fact}")
-        self._oracle.on_typed(fact, self.name, self._story.number_of(self.key), replaces=replaces)
+        self.story.note(f"{self.name} enters {fact}")
+        self.oracle.on_typed(fact, self.name, self.story.number_of(self.key), replaces=replaces)
 
-    async def _enter(self, field: Element, replaces: str = "") -> str:
-        text, before = self._story.new_text(), (await self.look()).text_of("message")
+    async def enter(self, field: Element, replaces: str = "", *, length: int = 0) -> str:
+        text = self.story.new_text().ljust(length, "x")
+        before = (await self.look()).text_of("message")
         self._typed(text, replaces)
         await self.device.enter(field, text)
         await self._note_refusal(text, before)
@@ -202,30 +207,30 @@ class Person:
         """A device that has stopped refuses a change immediately."""
         messages = (await self.look()).text_of("message")
         if messages != before and "not saved" in messages:
-            self._oracle.on_removed(fact)
+            self.oracle.on_removed(fact)
 
     # --- the list ---------------------------------------------------------------------------------
 
     async def do_add(self, _: int) -> str:
-        return await self._enter(pick((await self.app()).all("<form"), 0).all("<input")[0])
+        return await self.enter(pick((await self.app()).all("<form"), 0).all("<input")[0])
 
     async def do_early(self, number: int) -> None:
         """Add an item before Python starts. With an odd number, close the page immediately."""
         if not isinstance(self.device, ScriptedDevice):
             raise Unavailable
         await self.do_close(0)
-        self.key, text = self.key or self._story.keys[-1], self._story.new_text()
+        self.key, text = self.key or self.story.keys[-1], self.story.new_text()
         if not await self.device.open_and_enter(f"?shared#{self.key}/", text):
             raise Unavailable
         self._typed(text)
-        self._story.note(f"{self.name} was done before Python starts")
+        self.story.note(f"{self.name} was done before Python starts")
         if number % 2:
             await self.device.close()
 
     async def do_edit(self, number: int) -> None:
         row, label = await self._row(number, "<label")
         await self.device.click(label, double=True)
-        await self._enter(pick((await self.look()).all(".edit"), 0), replaces=row.text)
+        await self.enter(pick((await self.look()).all(".edit"), 0), replaces=row.text)
 
     async def do_tick(self, number: int) -> None:
         row, box = await self._row(number, ".toggle")
@@ -241,17 +246,17 @@ class Person:
         button = pick(
             [button for button in buttons if button.matches(".destroy") or button.text == "✕"], 0
         )
-        self._oracle.on_removed(row.text)
+        self.oracle.on_removed(row.text)
         await self.click(button)
         if button.text == "✕":
             await self.press("confirm")
         elif "not saved" not in (await self.look()).text_of("message"):
-            self._oracle.deletions.add(row.text)
+            self.oracle.on_deleted(row.text)
 
     async def do_undo(self, _: int) -> None:
         offer = pick((await self.app()).all(".undo"), 0)
         if offer.text.startswith("Changed"):
-            self._oracle.on_edit_undone(re.findall(r"item\d+", offer.text)[0], self.name)
+            self.oracle.on_edit_undone(re.findall(r"item\d+", offer.text)[0], self.name)
         await self.click(offer.all("<button")[0])
 
     async def do_book(self, number: int) -> None:
@@ -262,9 +267,9 @@ class Person:
         page = await self.app()
         if not self._has_said_name and not rows_of(page):
             # The page is restarting. It did not get to ask for the name that a booking needs.
-            self._oracle.on_removed(f"{row.text}: {self.name}")
+            self.oracle.on_removed(f"{row.text}: {self.name}")
         elif rows_of(page) and not name_on(page):  # Nobody has confirmed who this is.
-            self._oracle.on_removed(f"{row.text}: {self.name}")
+            self.oracle.on_removed(f"{row.text}: {self.name}")
         await self._note_refusal(f"{row.text}: {self.name}", before)
 
     async def do_meddle(self, number: int) -> None:
@@ -293,11 +298,11 @@ class Person:
         """Press a button. "Keep mine" deliberately replaces the text that is quoted next to it."""
         for row in rows_of(page):
             if button.text == "Delete anyway" and row.element.find(".retry") is button:
-                self._oracle.on_removed(row.text)
+                self.oracle.on_removed(row.text)
         for note in page.all(".note"):
             if button.text == "Keep mine" and note.find(".retry") is button:
                 for theirs in re.findall(r"item\d+", note.text):
-                    self._oracle.on_removed(theirs)
+                    self.oracle.on_removed(theirs)
         await self.click(button)
 
     async def do_force(self, _: int) -> None:
@@ -326,11 +331,11 @@ class Person:
         if not self._has_left and (await self.look()).find("choose-kept"):
             self._unsent = key
         await self.press("choose-kept")
-        page = await self._watch_for(lambda page: self.key != key and bool(page.find("code")))
-        self._story.note(f"{self.name} gets a link. {page.text_of('link-is-new')}")
+        page = await self.watch_for(lambda page: self.key != key and bool(page.find("code")))
+        self.story.note(f"{self.name} gets a link. {page.text_of('link-is-new')}")
         if not page.find("together"):
             await self.do_crash(0)
-            await self._story.check_on_server(saved_facts(page), self.key)
+            await self.story.check_on_server(saved_facts(page), self.key)
 
     async def do_resume(self, _: int) -> None:
         """Move a paused list to the server."""
@@ -353,7 +358,7 @@ class Person:
         await self.choose("for-owners")
         for field in (await self.look()).all("owner-link"):
             key, _, secret = field.attributes["value"].partition("#")[2].partition("/owner=")
-            self._story.owner_secrets[key] = secret
+            self.story.owner_secrets[key] = secret
         await self.press("close-owner-link")
 
     async def do_keep(self, _: int) -> None:
@@ -363,8 +368,8 @@ class Person:
 
     async def do_own(self, _: int) -> None:
         """Open the owner link. After a new link, that takes an owner who can send it."""
-        key, known = self.key or self._story.keys[-1], self._story.owner_secrets
-        for person in self._story.people.values():
+        key, known = self.key or self.story.keys[-1], self.story.owner_secrets
+        for person in self.story.people.values():
             if key not in known and person.may_own and person.key_shown() == key:
                 with suppress(Unavailable):
                     await person.read_owner_secret()
@@ -373,16 +378,16 @@ class Person:
         await self.device.open(f"?shared#{key}/owner={known.get(key, _WRONG_SECRET)}")
 
     async def do_follow(self, _: int) -> None:
-        await self.visit(self._story.keys[-1])
+        await self.visit(self.story.keys[-1])
 
     async def do_old(self, number: int) -> None:
-        await self.visit(pick(self._story.keys[:-1], number))
+        await self.visit(pick(self.story.keys[:-1], number))
 
     async def do_export(self, _: int) -> None:
         """Save a file, and open it on a new device."""
         page = await self._open_menu()
         if text := await self.device.download(pick(page.all("save-file"), 0)):
-            await self._story.check_file(text, page, self)
+            await self.story.check_file(text, page, self)
         elif "file could not be made" in (message := (await self.look()).text_of("message")):
             raise BrokenPromise("a copy is complete", message)
 
@@ -393,8 +398,8 @@ class Person:
         self._is_visiting = True
         try:
             await self.press("confirm")
-            await self._story.wait(1)
-            self._story.check_kind(self.key_shown(), self.key)
+            await self.story.wait(1)
+            self.story.check_kind(self.key_shown(), self.key)
         finally:
             await self.do_close(0)
             self._is_visiting = False
@@ -408,22 +413,22 @@ class Person:
         await self.app()
         await self.press("invite", "link-to-view")
         link = pick((await self.look()).all("invite-link"), 0).attributes["value"]
-        await self._story.add_viewer(link[link.index("#") :], self.key)
+        await self.story.add_viewer(link[link.index("#") :], self.key)
 
     async def do_trust(self, _: int) -> None:
         """Act on what the status bar claims."""
         page = await self.look()
-        if self._story.must_be_on_server(self, page):
+        if self.story.must_be_on_server(self, page):
             await self.do_crash(0)
-            await self._story.check_on_server(saved_facts(page), self.key)
-        elif "Any one can be closed" in page.text_of("saving") and self._story.is_calm:
-            await self._story.check_survives_without(self)
+            await self.story.check_on_server(saved_facts(page), self.key)
+        elif "Any one can be closed" in page.text_of("saving") and self.story.is_calm:
+            await self.story.check_survives_without(self)
         else:
             raise Unavailable
 
     async def do_leave(self, number: int) -> None:
         """Crash as soon as the page says it can be closed; with an even number, offline."""
-        await self._watch_for(claims_server)
+        await self.watch_for(claims_server)
         if number % 2 == 0:
             await self.connect("offline")
         await self.do_trust(0)
@@ -431,7 +436,7 @@ class Person:
     async def do_rush(self, _: int) -> None:
         """Add an item, and act on the status bar at the very moment that both say it is saved."""
         text = await self.do_add(0)
-        page = await self._watch_for(
+        page = await self.watch_for(
             lambda page: text in saved_facts(page) and page.text_of("saving").startswith("Saved")
         )
         if claims_server(page):
@@ -439,13 +444,13 @@ class Person:
         else:
             await self.do_crash(0)
             await self.do_wipe(0)
-            self._story.reached.add("claim: on devices")
+            self.story.reached.add("claim: on devices")
 
-    async def _watch_for(self, holds: Callable[[Element], bool]) -> Element:
+    async def watch_for(self, holds: Callable[[Element], bool]) -> Element:
         for _ in range(1500):
             if holds(page := await self.look()):
                 return page
-            await self._story.wait(0.01)
+            await self.story.wait(0.01)
         raise Unavailable
 
     # --- mistaken and mischievous guests ----------------------------------------------------------
@@ -456,7 +461,7 @@ class Person:
 
     async def _open_name_dialog(self) -> Element:
         await self.do_open(0)
-        await self._story.wait(_READING_TIME)
+        await self.story.wait(READING_TIME)
         if not (await self.look()).find("own-name"):
             await self.app()
             await self.press("own-person")
@@ -483,29 +488,32 @@ class Person:
         name = await self._pick_somebody(number)
         if self.may_own:
             self._names.add(name)
-        await self._confirm_person()
+        await self.confirm_person()
         _, elsewhere = await self._glimpse("#new-devices")
         check_who_is_who(elsewhere, {self.name}, may_own=True)
         await self.do_open(0)
-        await self._story.wait(_READING_TIME)
+        await self.story.wait(READING_TIME)
         if (await self.look()).find("show-request"):
             await self.press("show-request")
-            await self._story.wait(_READING_TIME)
+            await self.story.wait(READING_TIME)
             await self.press("withdraw-request")
         await self.press("own-person")
         if not (await self.look()).find("own-name"):
-            await self._leave()
+            await self._stop_posing()
             if name_on(await self.look()) == name:
                 raise BrokenPromise("who is who", f"{self.name} cannot stop being {name}")
         await self.app()
+        if not self.is_full:
+            await self.story.wait(READING_TIME)
+            self._names = {self.name}
 
     async def do_usurp(self, number: int) -> None:
         """Make up an owner link, and look for what only owners are offered."""
         await self.do_close(0)
-        key = self.key or self._story.keys[-1]
+        key = self.key or self.story.keys[-1]
         guesses = f"&owner#{key}/", f"#{key}/owner=", f"#{key}/owner={_WRONG_SECRET}"
         await self.device.open("?shared" + pick(guesses, number))
-        await self._story.wait(_READING_TIME)
+        await self.story.wait(READING_TIME)
         await self.choose("for-owners")
         await self.press("close-owner-link")
 
@@ -529,8 +537,8 @@ class Person:
 
     @asynccontextmanager
     async def _strangers_list(self, *, has_view_link: bool) -> AsyncIterator[tuple[str, Element]]:
-        victim = self.key or self._story.keys[-1]
-        stranger = await self._story.start_stranger(victim, has_view_link=has_view_link)
+        victim = self.key or self.story.keys[-1]
+        stranger = await self.story.start_stranger(victim, has_view_link=has_view_link)
         try:
             yield await self._glimpse(f"?shared#{stranger.key}/owner={_WRONG_SECRET}")
         finally:
@@ -538,12 +546,18 @@ class Person:
 
     async def _glimpse(self, address: str) -> tuple[str, Element]:
         """Open an address, touch nothing, and close it. Returns the key and the page shown."""
+        async with self.visiting(address):
+            return self.key_shown(), await self.look()
+
+    @asynccontextmanager
+    async def visiting(self, address: str) -> AsyncIterator[None]:
+        """Open an address that is not the subject of the story, and close it afterwards."""
         await self.do_close(0)
         self._is_visiting = True
         try:
             await self.device.open(address)
-            await self._story.wait(3)
-            return self.key_shown(), await self.look()
+            await self.story.wait(3)
+            yield
         finally:
             await self.do_close(0)
             self._is_visiting = False
@@ -562,18 +576,18 @@ class Person:
             await self.do_tab(0)
 
     async def do_tab(self, _: int) -> None:
-        if self._has_fragile_changes:
+        if self.has_fragile_changes:
             raise Unavailable
         self.is_frozen, self._has_left = False, True
-        await self.device.open(f"?shared#{self.key or self._story.keys[-1]}/")
+        await self.device.open(f"?shared#{self.key or self.story.keys[-1]}/")
 
     async def _leave(self) -> None:
         self._has_left = True
         await self.look()
-        if self._has_fragile_changes:
-            self._oracle.on_copy_destroyed(self.name, only_pending=True)
-        self.is_frozen = self._has_fragile_changes = self.is_misinformed = False
-        self._story.on_fault()
+        if self.has_fragile_changes:
+            self.oracle.on_copy_destroyed(self.name, only_pending=True)
+        self.is_frozen = self.has_fragile_changes = self.is_misinformed = False
+        self.story.on_fault()
 
     async def do_close(self, _: int) -> None:
         await self._leave()
@@ -586,14 +600,14 @@ class Person:
     async def do_kill(self, number: int) -> None:
         seconds = (0.6, 2, 5, 39)[number]  # the range measured in Firefox and Chromium
         await self._leave()
-        is_lossy = durability_of(self._story.keys[0]) is Durability.BROWSER
-        self._oracle.on_killed(self.name, seconds, only_pending=not is_lossy)
+        is_lossy = durability_of(self.story.keys[0]) is Durability.BROWSER
+        self.oracle.on_killed(self.name, seconds, only_pending=not is_lossy)
         await self.device.kill(seconds)
 
     async def do_reload(self, _: int) -> None:
         self._has_left = True
         await self.do_open(0)
-        self._story.on_fault()
+        self.story.on_fault()
         await self.device.reload()
 
     async def do_freeze(self, _: int) -> None:
@@ -603,16 +617,19 @@ class Person:
 
     async def do_thaw(self, _: int) -> None:
         self.is_frozen = False
-        self._story.on_fault()
+        self.story.on_fault()
         await self.device.set_frozen(frozen=False)
 
     async def do_wipe(self, _: int) -> None:
         await self.do_close(0)
         await self.device.wipe()
-        if self._replaced == self._story.keys[-1]:
-            self._story.orphaned.add(self._replaced)
         self.is_full = False
-        self._oracle.on_copy_destroyed(self.name)
+        self.on_copy_destroyed()
+
+    def on_copy_destroyed(self) -> None:
+        if self._replaced == self.story.keys[-1]:
+            self.story.orphaned.add(self._replaced)
+        self.oracle.on_copy_destroyed(self.name)
 
     async def do_fill(self, _: int) -> None:
         self.is_full = True
@@ -620,16 +637,16 @@ class Person:
 
     async def do_free(self, _: int) -> None:
         self.is_full = False
-        self._story.on_fault()
+        self.story.on_fault()
         await self.device.set_storage_full(full=False)
 
     async def do_skew(self, number: int) -> None:
-        self._story.skewed.add(self)
+        self.story.skewed.add(self)
         await self.device.set_clock_error((-3600, 90_000, -4e7, 4e7)[number])
 
     async def connect(self, connectivity: Connectivity) -> None:
         self.connectivity = connectivity
-        self._story.on_fault()
+        self.story.on_fault()
         await self.device.set_connectivity(connectivity)
 
     # --- after the faults -------------------------------------------------------------------------
@@ -642,11 +659,11 @@ class Person:
         page = await self.app()
         offers = "try-again", "open-new-link", "rejoin", "add-left-behind", "decline-link"
         notices = "dismiss-owner-notice", "dismiss-mismatch", "dismiss-request"
-        for name in *offers, "use-update", *notices:
+        for name in *offers, "use-update", *notices, "dismiss-demotion", "dismiss-personal-link":
             if page.find(name):
                 await self.press(name)
                 return
-        if self.key != self._story.keys[-1]:
+        if self.key != self.story.keys[-1]:
             await self.do_follow(0)
         elif "eload" in page.text_of("problem") or page.find("undone-change"):
             await self.device.reload()
@@ -660,21 +677,21 @@ class Person:
             await self.press("answer-request", "decline-request")
 
     async def _is_anybody_asking(self) -> bool:
-        pages = [await person.look() for person in self._story.people.values()]
+        pages = [await person.look() for person in self.story.people.values()]
         return any(page.find("show-request") for page in pages)
 
     async def _seek_consent(self, page: Element) -> None:
         """Tell the code to somebody who can confirm this person, or else withdraw the request."""
         is_honest = f"confirmed as {self.name}." in page.text_of("own-request")
         await self.press("show-request")
-        await self._story.wait(_READING_TIME)
+        await self.story.wait(READING_TIME)
         code = (await self.look()).text_of("request-code")
-        for other in self._story.people.values():
+        for other in self.story.people.values():
             asked = (await other.look()).text_of("person-request")
             if is_honest and code and f"continue as {self.name}." in asked:
                 await other.app()
                 await other.press("answer-request")
                 await other.device.enter(pick((await other.look()).all("typed-code"), 0), code)
-                await self._story.wait(_READING_TIME)
+                await self.story.wait(READING_TIME)
                 return
         await self.press("withdraw-request")

@@ -68,6 +68,18 @@ A `+` joins steps of one person that would seldom follow each other by chance.
 _GUESTS = "mistap pose pose usurp"
 """What a guest does on arrival, while the page still offers the names of the others."""
 
+_PERSONAL_LINK = "name+note+wipe+return name+note+own+link+wait+return B.name+B.note+own+link+forge"
+_OVERVIEW = (
+    "overview offline+add+overview+online discard offline+add+discard+online own+link+discard"
+)
+_EPISODES = {
+    "todo": "add+add+twice A.open+B.open+add+add+add+wait+move server.limit+open+wait+cram "
+    "add+A.open+B.open+B.offline+B.edit+A.edit+B.online+wait+B.trust",
+    "booking": "A.add+A.add+C.open+C.book+B.own+B.link+wait+A.rule "
+    "A.add+B.open+B.book+C.open+C.reload+A.evict+C.recall",
+}
+"""Longer sequences that `with_episodes` adds, because their steps need a certain situation."""
+
 _OTHER_HISTORY = re.compile(r"author\.(release|older|fork|revert|random)|bot\.newer")
 _CARELESS_HISTORY = re.compile(r"author\.(meddle|slip|unrelated)")
 
@@ -110,11 +122,7 @@ def generate(seed: int) -> Plan:
         for sequence in rng.choices(common.split(), k=rng.randint(0, most)):
             sequences.insert(rng.randint(0, len(sequences)), sequence)
     for sequence in sequences:
-        person = rng.choice(PEOPLE)
-        for action in sequence.split("+"):
-            is_complete = "." in action or action == "wait"
-            step = action if is_complete else f"{person}.{action}{rng.randrange(4) or ''}"
-            steps.append(step + "!" * (rng.random() < 0.2))
+        steps += _steps_of(sequence, rng)
     kind = rng.choice(("kept", "kept", "devices"))
     if "sharing" in features:
         kind, steps = "default", ["A.share"] * rng.randrange(2) + steps
@@ -124,6 +132,26 @@ def generate(seed: int) -> Plan:
     if rng.random() < 0.25:
         _add_guests(steps, rng)
     return Plan(app, kind, durability, seed, tuple(steps))
+
+
+def with_episodes(plan: Plan) -> Plan:
+    """Insert up to two episodes, some of which only the virtual world can perform."""
+    rng = Random(f"episodes {plan.seed}")
+    steps = list(plan.steps)
+    for _ in range(rng.choice((0, 0, 1, 2))):
+        episodes = rng.choice((_PERSONAL_LINK, _OVERVIEW, *[_EPISODES[plan.app]] * 2))
+        place = min(rng.randrange(len(steps)), rng.randrange(len(steps)))
+        steps[place:place] = _steps_of(rng.choice(episodes.split()), rng)
+    return plan._replace(steps=tuple(steps))
+
+
+def _steps_of(sequence: str, rng: Random) -> list[str]:
+    person, steps = rng.choice(PEOPLE), []
+    for action in sequence.split("+"):
+        is_complete = "." in action or action == "wait"
+        step = action if is_complete else f"{person}.{action}{rng.randrange(4) or ''}"
+        steps.append(step + "!" * (rng.random() < 0.2))
+    return steps
 
 
 def _add_guests(steps: list[str], rng: Random) -> None:

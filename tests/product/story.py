@@ -19,12 +19,14 @@ from tests.product.oracle import (
     BrokenPromise,
     Oracle,
     claims_server,
+    is_saved,
     refused_items,
     rows_of,
     saved_facts,
 )
 from tests.product.person import Person, Unavailable
 from tests.product.plans import PEOPLE, Plan
+from tests.product.steps import STEPS
 from tests.product.stranger import Stranger
 from tests.product.versions import (
     BROKEN,
@@ -44,7 +46,7 @@ from tests.product.versions import (
     check_saved_file,
     versions_of,
 )
-from tests.product.world import Connectivity, Device, DishonestWorld, Element, World
+from tests.product.world import Connectivity, Device, DishonestWorld, Element, LimitedServer, World
 from wraft import cli
 from wraft.core import Viewer
 from wraft.core.memory import MemoryStorage
@@ -68,6 +70,8 @@ _RECONNECT_TIME = 40
 _ROUNDS = 150
 _TURNS = 8
 """How often everybody may have to open a list, one after the other, until all agree."""
+_SIZE_LIMIT = 4000
+"""Bytes. Eight long items exceed it, but not the short ones of a whole story."""
 _DECEIVED = 4
 """How many viewers, and how many newcomers, a lying keeper gets to deceive."""
 
@@ -93,6 +97,7 @@ class Story:
         self.log: list[str] = []
         self.is_forked = False
         """Whether the keeper has lost data, or somebody has started over without the others."""
+        self.has_size_limit = False
         self.orphaned: set[str] = set()
         """The links whose successor's key was wiped before any page had shown it."""
         self.skewed: set[Person] = set()
@@ -174,7 +179,8 @@ class Story:
             await self.people[who].connect(action)
         else:
             with suppress(Unavailable):
-                await getattr(self.people[who], f"do_{action}")(int(number or 0))
+                step = STEPS.get(action) or getattr(Person, f"do_{action}")
+                await step(self.people[who], int(number or 0))
                 self.reached.add(f"step {action}")
         await self.wait(0.01 * 3 ** int(number or 0) if hurry else _PAUSE)
 
@@ -267,6 +273,9 @@ class Story:
             action == "restore" and not backup.exists()
         ):
             return
+        if action == "limit" and isinstance(server, LimitedServer):
+            server.set_size_limit(_SIZE_LIMIT)
+            self.has_size_limit = True
         await server.stop()
         if action in {"wipe", "restore"}:
             self.on_disaster()
@@ -320,7 +329,7 @@ class Story:
             raise BrokenPromise("no uncaught exception", self.world.errors[0])
 
     def note(self, text: str) -> None:
-        self.log.append(f"{self._time:6.2f} {text}")
+        self.log.append(f"{self._time:6.2f} {re.sub('x{9,}', '…', text)}")
 
     def note_reached(self, page: Element) -> None:
         self.reached.update(page.index)
@@ -391,9 +400,9 @@ class Story:
         expected = self.oracle.still_wanted(facts)
 
         def has_list(page: Element) -> bool:
-            is_saved = "Saved on a server" in page.text_of("saving")
+            is_on_server = "Saved on a server" in page.text_of("saving")
             return (
-                is_saved and expected <= saved_facts(page)
+                is_on_server and expected <= saved_facts(page)
             ) or "made a new link for" in page.text
 
         newcomer = self.world.new_device()
@@ -636,9 +645,8 @@ class Story:
 
 
 def _is_settled(page: Element) -> bool:
-    is_saved = page.text_of("saving").startswith("Saved")
     asks = page.find(".banner") or page.text_of("question-title").startswith("Replace")
-    return is_saved and not asks and all(row.is_saved for row in rows_of(page))
+    return is_saved(page) and not asks
 
 
 def _summary(page: Element) -> str:

@@ -109,6 +109,21 @@ class ScriptedDevice(Protocol):
         """Open a tab, and submit its first form while it loads. Returns whether it had one."""
 
 
+@runtime_checkable
+class KeyboardDevice(Protocol):
+    """A device that can press a key on any element."""
+
+    async def press_key(self, element: Element, key: str) -> None: ...
+
+
+@runtime_checkable
+class LimitedServer(Protocol):
+    """A server whose limit for one list can be changed."""
+
+    def set_size_limit(self, size: int) -> None:
+        """Allow this many bytes from the next start on."""
+
+
 class Server(Protocol):
     """The introducer and the keeper. `start` and `stop` are idempotent."""
 

@@ -338,6 +338,9 @@ class VirtualDevice(Machine):
         redrawn = (await self.look()).all(f".{field.attributes['class']}")[0]
         self._fire(redrawn, "key", "Enter")
 
+    async def press_key(self, element: Element, key: str) -> None:
+        self._fire(element, "key", key)
+
     async def download(self, button: Element) -> str | None:
         self.pages[-1].saved.href = None
         await self.click(button)

@@ -99,13 +99,21 @@ class VirtualServer:
         self.liar = Liar()
         self._folder = folder
         self._clients: dict[ClientSocket, Endpoint] = {}
+        self._size_limit = 2**24
+
+    def set_size_limit(self, size: int) -> None:
+        self._size_limit = size
 
     async def start(self, *, full: bool = False) -> None:
         if VirtualServer.running:
             return
         total = 1 if full else 2**30
         limits = Limits(
-            copy_bytes=2**24, total_bytes=total, address_copies=99, days=0, room_members=9
+            copy_bytes=self._size_limit,
+            total_bytes=total,
+            address_copies=99,
+            days=0,
+            room_members=9,
         )
         self._process = Process(CURRENT.get().machine)
         self._introducer = Introducer(IntroducerLimits())
