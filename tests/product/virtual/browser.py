@@ -365,8 +365,8 @@ class VirtualDevice(Machine):
         self.connectivity = connectivity
 
     async def set_storage_full(self, *, full: bool) -> None:
-        for storage in self.area, self.databases:
-            storage.quota = storage.used if full else localstorage.QUOTA
+        self.area.quota = self.area.used if full else localstorage.QUOTA
+        self.databases.quota = self.databases.used if full else FakeIndexedDb().quota
 
     async def set_clock_error(self, seconds: float) -> None:
         self.clock_error = seconds
