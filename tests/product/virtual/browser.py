@@ -338,6 +338,9 @@ class VirtualDevice(Machine):
         redrawn = (await self.look()).all(f".{field.attributes['class']}")[0]
         self._fire(redrawn, "key", "Enter")
 
+    async def press_key(self, element: Element, key: str) -> None:
+        self._fire(element, "key", key)
+
     async def download(self, button: Element) -> str | None:
         self.pages[-1].saved.href = None
         await self.click(button)
@@ -362,8 +365,8 @@ class VirtualDevice(Machine):
         self.connectivity = connectivity
 
     async def set_storage_full(self, *, full: bool) -> None:
-        for storage in self.area, self.databases:
-            storage.quota = storage.used if full else localstorage.QUOTA
+        self.area.quota = self.area.used if full else localstorage.QUOTA
+        self.databases.quota = self.databases.used if full else FakeIndexedDb().quota
 
     async def set_clock_error(self, seconds: float) -> None:
         self.clock_error = seconds
