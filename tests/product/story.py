@@ -190,8 +190,9 @@ class Story:
             self._released = HEALED
         elif action in {"slip", "unrelated"}:
             self._released = CLEANED
-        elif action in _LIBRARY_SITES:
-            self._released = WITH_LIBRARY
+        elif action in _LIBRARY_SITES:  # No correction brings a library that nobody has run.
+            has_older = action == "library" or WITH_LIBRARY in self._shipped
+            self._released = WITH_LIBRARY if has_older else UPGRADED
         elif action == "release" or (action == "correct" and self._released == BROKEN):
             self._released += self._released < CORRECTED
         sites = _BAD_SITES | _CARELESS_SITES | _LIBRARY_SITES
