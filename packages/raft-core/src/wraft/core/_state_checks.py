@@ -147,6 +147,7 @@ class _CheckedMachine(StateMachine):
         self._seen: set[type] = set()
         self._last_saved: bytes | None = None
         """The serialized state after the last entry, if that entry was checked."""
+        self._scratch: StateMachine | None = None
         self._empty: Any = None
         with suppress(TypeError):  # A state that holds a lock or a file can only be watched.
             self._empty = deepcopy(state)
@@ -258,7 +259,7 @@ class _CheckedMachine(StateMachine):
 
             @muted
             def again(*, with_rollback: bool = False) -> str | None:
-                twin = self._new_machine(before)
+                twin = self._new_machine(before) if with_rollback else self._restored(before)
                 if with_rollback:
                     twin.programs.active.enable_rollback()
                 try:
@@ -295,13 +296,22 @@ class _CheckedMachine(StateMachine):
             machine.restore(snapshot)
         return machine
 
+    def _restored(self, snapshot: bytes) -> StateMachine:
+        """Return a machine with this snapshot, which is valid until the next call."""
+        if isinstance(self.state, SnapshotState):  # Its `restore` may leave old data behind.
+            return self._new_machine(snapshot)
+        self._scratch = self._scratch or self._new_machine()
+        self._scratch.quota.limit = self.quota.limit
+        self._scratch.restore(snapshot)
+        return self._scratch
+
     def _check_restore(self) -> str | None:
         """Return a message if the state does not survive a snapshot and restore."""
         try:
             self._last_saved = self._own.serializer.save()
             if self._empty is None:
                 return None
-            restored = self._new_machine(self.snapshot())
+            restored = self._restored(self.snapshot())
         except Exception as error:  # noqa: BLE001 - the user's code or values
             self._last_saved = None
             if isinstance(self.state, SnapshotState):
