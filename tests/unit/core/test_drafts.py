@@ -362,8 +362,10 @@ async def test_nondeterminism_is_logged_with_its_line(caplog: pytest.LogCaptureF
     assert "Use context.random" in error
 
 
-async def test_a_large_draft_says_once_why_it_is_slow(caplog: pytest.LogCaptureFixture) -> None:
+async def test_a_large_draft_says_once_that_it_checks_less(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
     async with Node(Board()) as node:
         for _ in range(4):
             await node.propose(Board.add("x" * 100_000))
-    assert caplog.text.count("slow in a draft") == 1
+    assert caplog.text.count("too large for a draft") == 1

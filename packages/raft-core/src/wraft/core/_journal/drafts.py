@@ -142,7 +142,7 @@ def promote_snapshot(
     program = draft.programs.own
     real = StateMachine(state)
     real.programs.switch_to(real.programs.own.release)
-    real.sessions, real.timeline = draft.sessions, draft.timeline
+    real.sessions, real.timeline = replace(draft.sessions, is_large_draft=False), draft.timeline
     real.timeline.timers = {
         number: Timer(timer.when, program.command_of(timer), timer.is_duration, program.version)
         for number, timer in draft.timeline.timers.items()

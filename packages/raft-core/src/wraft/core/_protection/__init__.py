@@ -4,11 +4,13 @@
 - `mirror` undoes changes that are made outside a command.
 - `shared_globals` detects a global that a command has stored in the State. It finds the
   candidates with `global_data` and `reachable`.
+- `save_check` fails a command that leaves a small draft unstorable.
 - `determinism` finds code that would make replicas differ. Only tests and drafts import it.
 """
 
 from wraft.core._protection.mirror import Mirror, private_copy
 from wraft.core._protection.rollback import RedoLog, SpareCopy
+from wraft.core._protection.save_check import SaveCheck
 from wraft.core._protection.shared_globals import (
     AliasGuard,
     Apply,
@@ -22,6 +24,7 @@ __all__ = [
     "Apply",
     "Mirror",
     "RedoLog",
+    "SaveCheck",
     "SharedObject",
     "SpareCopy",
     "Wrapper",

@@ -5,32 +5,28 @@
 - The *mirror* repeats them too, and is the only copy that the user's code may hold (`mirror`).
 """
 
-import inspect
-import logging
 from collections.abc import Callable, Collection
 from contextlib import suppress
 from copy import deepcopy
-from functools import cache, partial
+from functools import partial
 from typing import Any, Final, cast
 
 import msgspec
 
 from wraft.core._commands import (
-    Call,
     Codec,
     Outcome,
     clear_locals,
     encode_lost_result,
-    message_of,
     wants_rollback,
 )
 from wraft.core._context import Context
 from wraft.core._progress_meter import long_step
 from wraft.core._protection import (
     AliasGuard,
-    Apply,
     Mirror,
     RedoLog,
+    SaveCheck,
     SharedObject,
     SpareCopy,
     Wrapper,
@@ -48,10 +44,9 @@ from wraft.core._values.nesting import NestingLimit, nesting_fields
 from wraft.core._values.repair import copy_graph
 from wraft.core._values.schema import StateDecoder
 from wraft.core._values.serializer import serializer_of, with_version
-from wraft.core._values.unstorable import Origins, from_stored, to_stored, unencodable_field
+from wraft.core._values.unstorable import Origins, from_stored, to_stored
 from wraft.core._wire.messages import APPLIED, FAILED
 from wraft.core.errors import (
-    InvalidState,
     StateFailed,
     UnsupportedVersion,
 )
@@ -63,11 +58,7 @@ from wraft.core.interfaces import (
     State,
 )
 
-_log = logging.getLogger("wraft.core")
 _encode: Final = msgspec.msgpack.Encoder().encode
-
-_LARGE_DRAFT_BYTES: Final = 256 * 1024
-"""Saving a nested state of this size takes about 10 ms."""
 
 
 class RollbackFailed(Exception):
@@ -79,7 +70,7 @@ class Program:
 
     :param shown: an equal State that becomes the mirror
     :param checks_restore: `save` restores each custom snapshot as a trial
-    :param is_draft: fail a command that leaves the state unstorable, and see `StateDecoder`
+    :param is_draft: see `SaveCheck` and `StateDecoder`
     :param wrap_repeats: see `StateMachine`
     :raises InvalidState: `apply` is not annotated, or the state cannot be saved
     """
@@ -116,11 +107,14 @@ class Program:
         self._rollback: SpareCopy | RedoLog | None = None
         self.nesting_limit: NestingLimit | None = None
         """None if the State cannot nest, or if a command that passes the limit cannot be undone."""
+        self.save_check: SaveCheck | None = None
+        """None unless this is a draft whose commands can be undone."""
         if wants_rollback(state):
             self.enable_rollback()
             if is_draft:
-                self._apply = partial(self._apply_and_save, self._apply)
-            elif fields := nesting_fields(state):
+                self.save_check = SaveCheck(state, self.serializer)
+                self._apply = partial(self.save_check.apply, self._apply)
+            if fields := nesting_fields(state):
                 self.nesting_limit = NestingLimit(state, fields, self._spare, on_progress)
                 self._apply = partial(self.nesting_limit.apply, self._apply)
         self.mirror: Mirror | None = None
@@ -197,26 +191,6 @@ class Program:
             self.mirror.apply(command, data, new_context() if is_used else context)
             if is_heartbeat_near:
                 self._on_progress()
-        return result
-
-    def _apply_and_save(self, apply: Apply, command: Any, context: Context) -> Any:
-        """Check after every command, because all members must fail the same ones."""
-        result = apply(command, context)
-        try:
-            size = len(self.serializer.save())
-        except MemoryError:
-            raise
-        except Exception as error:  # The user's code or values.
-            where = unencodable_field(self.state, type(self.state).__name__)
-            reason = f"a value in {where} breaks its annotation: {error}"
-            if isinstance(error, ValueChanged) or isinstance(self.state, SnapshotState):
-                reason = message_of(error)
-            raise InvalidState(
-                f"{_describe(command)} was rolled back, because the state could not be "
-                f"stored afterwards: {reason}"
-            ) from error
-        if size > _LARGE_DRAFT_BYTES:
-            _warn_of_large_draft(type(self.state))
         return result
 
     def _encode_timer(self, timer: tuple[float, Any, bool]) -> Timer:
@@ -380,24 +354,6 @@ class Program:
         if isinstance(self._rollback, SpareCopy):
             # If a command was not deterministic, the spare has other values too.
             self._rollback.record_change()
-
-
-@cache
-def _warn_of_large_draft(kind: type) -> None:
-    _log.warning(
-        "%s is now so large that commands are slow in a draft, which encodes all of it after each "
-        "one. To measure speed, pass draft=False",
-        kind.__name__,
-    )
-
-
-def _describe(command: object) -> str:
-    """Name a command with its line. The text is part of the outcome, so it has no full path."""
-    name = type(command).__name__
-    if not isinstance(command, Call):
-        return name
-    code = inspect.unwrap(command.__command__.function).__code__
-    return f"{name} ({inspect.getmodulename(code.co_filename)}.py, line {code.co_firstlineno})"
 
 
 def _without_result(reason: str) -> Outcome:

@@ -104,6 +104,11 @@ def is_too_nested(value: object) -> bool:
     return _measure([value], ProgressMeter()).depth > MAX_NESTING
 
 
+def count_values(value: object) -> int:
+    """Count a value and its parts, down to `MAX_NESTING` levels."""
+    return _measure([value], ProgressMeter()).size
+
+
 def _measure(level: list[Any], meter: ProgressMeter) -> _Extent:
     """Walk values a level at a time, which leaves most of the work to C."""
     depth = size = 0
