@@ -100,7 +100,7 @@ async def test_a_member_continues(place: str, tmp_path: Path) -> None:
     machine.restore(found.snapshot.data)
     # msgspec silently skips a renamed field, and a session without it would apply a command twice.
     sessions = msgspec.msgpack.decode(machine.snapshot())[0]
-    added = {"failed_count": 0, "unmeasured_levels": 0}
+    added = {"failed_count": 0, "unmeasured_levels": 0, "is_large_draft": False}
     assert sessions == {**added, **msgspec.msgpack.decode(found.snapshot.data)[0]}
     for items in (ITEMS, {**ITEMS, "new": "value"}):
         member, storage = await opened()

@@ -52,6 +52,7 @@ class LogClock(Timed):
         self._raft = raft
         self._machine = machine
         self._health = health
+        self._save_check = machine.programs.own.save_check
         self._wall_clock = check.wall_clock
         self._check = check
         self._latest = 0.0
@@ -85,6 +86,8 @@ class LogClock(Timed):
             self._latest = timeline.now
             self._latest_at = now
         self.deadline = inf
+        if self._save_check is not None and self._save_check.should_end:
+            self.wake_at(max(now, self._proposed_at + TIMER_INTERVAL))
         if not timeline.timers or self._raft.role is not LEADER:
             return
         if len(self._countdowns.expired) == MAX_EXPIRED:  # More are waiting.
@@ -94,19 +97,21 @@ class LogClock(Timed):
             self.wake_at(max(now, check_at, self._proposed_at + TIMER_INTERVAL))
 
     def due(self, now: float) -> list[Proposed]:
-        """Return the proposal that fires timers, if any is due."""
+        """Return the proposal that fires timers or ends a draft's `SaveCheck`, if one is due."""
         if now < self.deadline:
             return []
         self.deadline = inf
         if self._raft.role is not LEADER or self._health.blocked is not None:
             return []  # Reset when a new leader applies its first entry.
         self._measure(now)
-        if wait := self._wait(now):
+        is_large = self._save_check is not None and self._save_check.should_end
+        if not is_large and (wait := self._wait(now)):
             self.wake_at(now + wait)
             return []
         self._proposed_at = now
         self.wake_at(now + self._config.retry_interval)  # The leader may reject it.
-        return [Proposed(_REQUEST, encode_timer_entry(self._countdowns.expired))]
+        entry = encode_timer_entry(self._countdowns.expired, is_large_draft=is_large)
+        return [Proposed(_REQUEST, entry)]
 
     def _measure(self, now: float) -> None:
         if self._term != self._raft.term:

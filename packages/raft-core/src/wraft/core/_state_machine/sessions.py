@@ -56,6 +56,10 @@ chars."""
 COMMAND_OVERHEAD: Final = 5
 """The overhead in bytes of each additional command."""
 
+LARGE_DRAFT: Final = "large draft"
+"""The `sender` of the entry without commands that sets `Sessions.is_large_draft`. A field of its
+own would lengthen every entry of every cluster."""
+
 
 class SessionCommands(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False):
     """The data of a COMMAND entry: commands that one client proposed together.
@@ -113,9 +117,10 @@ _encode = msgspec.msgpack.Encoder().encode
 _decoder = MsgpackDecoder(SessionCommands)
 
 
-def encode_timer_entry(expired: Iterable[int] = ()) -> bytes:
+def encode_timer_entry(expired: Iterable[int] = (), *, is_large_draft: bool = False) -> bytes:
     """Encode an entry that only advances the time, and fires these `call_later` timers."""
-    return _encode(SessionCommands("", 0, 0, (), expired=tuple(expired)))
+    sender = LARGE_DRAFT if is_large_draft else ""
+    return _encode(SessionCommands("", 0, 0, (), sender=sender, expired=tuple(expired)))
 
 
 def encode_session_commands(commands: SessionCommands) -> bytes:
@@ -150,6 +155,8 @@ class Sessions(Struct):
     """How many commands and timers have raised an exception."""
     unmeasured_levels: int = 0
     """See `NestingLimit`."""
+    is_large_draft: bool = False
+    """Whether the log has ended a draft's `SaveCheck`."""
 
     def find_outcomes(self, batch: SessionCommands) -> dict[int, Outcome]:
         """Return the outcomes of the commands that were already applied, by sequence number.
