@@ -1,6 +1,8 @@
 """A single replica of a State, without a cluster, an event loop or a real clock."""
 
+from collections import Counter
 from functools import partial
+from time import process_time
 from typing import Any, Generic, TypeVar, cast, overload
 
 from wraft.core import Call, StateChecks
@@ -39,7 +41,7 @@ class Replica(Generic[S_co]):
     :param now: the initial time, in seconds since 1970. Only `advance` changes it
     :param seed: seeds `Context.random`
     :param check_seconds: the CPU time to spend on determinism checks before checking only some
-        commands (`wraft.core.StateChecks`), or None to disable the checks
+        commands (`wraft.core.StateChecks`), or None to disable the checks. Queries get as much again
     :raises InvalidState: a real member could not use this class. The message lists all problems
     """
 
@@ -71,6 +73,8 @@ class Replica(Generic[S_co]):
         self.machine.timeline.cluster = str(seed)
         self.machine.timeline.now = now
         self._next = 1
+        self._query_seconds = check_seconds or 0.0
+        self._unbudgeted_queries = Counter[type]()
         self._countdowns = Countdowns(limit=MAX_TIMERS)
 
     @property
@@ -128,17 +132,29 @@ class Replica(Generic[S_co]):
 
         :raises TypeError: it is not a query of this state, or an argument would change on the way
         :raises QueryFailed: its result would change on the way
-        :raises NondeterminismError: it has changed the state
+        :raises NondeterminismError: it has changed the state. Once `check_seconds` are spent, this
+            may be raised only by a later call, at the latest by `check_unchanged`
         """
         codec = self.machine.codec
         received = codec.encode_query(query)[0]
         result = codec.run(received, self.state)
-        self.check_unchanged()
+        self._check_after_query(type(received))
         try:
             data = codec.encode_result(received, result)
         except ValueChanged as error:
             raise QueryFailed(f"the result of {type(received).__name__} {error}") from None
         return cast("R", codec.run(received.__command__.decode_result, data))
+
+    def _check_after_query(self, kind: type) -> None:
+        """A check encodes the whole State, so after the budget each query gets ever fewer."""
+        if self._query_seconds <= 0:
+            self._unbudgeted_queries[kind] = runs = self._unbudgeted_queries[kind] + 1
+            is_power_of_two = runs.bit_count() == 1
+            if not is_power_of_two:
+                return
+        started = process_time()
+        self.check_unchanged()
+        self._query_seconds -= process_time() - started
 
     def advance(self, seconds: float) -> None:
         """Advance the clock. Each timer fires exactly on time, as if the cluster were always up.
