@@ -10,17 +10,18 @@ import msgspec
 
 from wraft.core import Call, Context
 from wraft.core._commands.dispatch import types_of_apply
-from wraft.core._protection.shared_globals import AliasGuard
+from wraft.core._protection.shared_globals import AliasGuard, Apply
 from wraft.core._release import rules
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._values.digest import digest_of
 from wraft.core._values.equality import difference
+from wraft.core._values.serializer import serializer_of
 from wraft.core.errors import (
     CommandFailed,
     InvalidState,
     OutcomeUnknown,
 )
-from wraft.core.interfaces import SnapshotState, State
+from wraft.core.interfaces import ComparedState, SnapshotState, State
 from wraft.testing._replica import Replica
 
 Outcome: TypeAlias = tuple[str, Any]
@@ -28,6 +29,9 @@ Outcome: TypeAlias = tuple[str, Any]
 
 _TIMERS_AT_THE_END: Final = 20
 """A limit, because a timer can keep setting itself forever."""
+
+_LONG_RUNS: Final = 32
+"""How many restored states apply all the remaining commands, instead of only the next one."""
 
 
 class StateConformance:
@@ -45,6 +49,8 @@ class StateConformance:
     `check_state` runs it in one call. The suite runs in one process, so it cannot find results
     that depend on `hash`, which differs between processes.
     """
+
+    _latest: tuple[tuple[State, Apply], ...] = ()
 
     def make(self) -> State:
         """Return a new state in its initial condition."""
@@ -119,6 +125,9 @@ class StateConformance:
             with suppress(CommandFailed, OutcomeUnknown):  # Expected outcomes, not failures.
                 if sender := self.sender(number):  # Timers fire on their own here.
                     replica.propose(command, sender=sender)
+            if replica.deadline > replica.now + 1:  # No code would run, so skip the checks.
+                replica.machine.timeline.now += 1
+                continue
             with suppress(CommandFailed):
                 replica.advance(1)
         with suppress(CommandFailed):
@@ -169,26 +178,17 @@ class StateConformance:
 
     def test_a_restored_state_is_like_the_original(self) -> None:
         """It has the same content and the same results, after any number of commands."""
-        count = len(self._decoded())
-        for saved in range(count + 1):
-            original = self._replay(self._decoded()[:saved])
+        self._check_each_restore()
+        count = len(self._commands)
+        for saved in sorted({count * step // _LONG_RUNS for step in range(_LONG_RUNS + 1)}):
+            commands, others = self._decoded(), self._decoded()
+            original = self._replay(commands[:saved])
             restored = self._replay(self._decoded())
             StateMachine(restored).restore(StateMachine(original).snapshot())
-            found = self._difference(original, restored)
-            assert found is None, (
-                f"after {saved} commands the restored state differs from the original: {found}"
-            )
-            assert digest_of(restored) == digest_of(original), (
-                f"after {saved} commands the restored state has another digest, so members would "
-                "call it corrupt: check the types of its values, and what compared returns"
-            )
-            later = zip(self._decoded()[saved:], self._decoded()[saved:], strict=True)
-            for number, (command, other) in enumerate(later, saved):
-                expected = self._apply(original, command, number)
-                result = self._apply(restored, other, number)
-                assert result == expected, (
-                    f"{command!r} has the result {expected!r}, and {result!r} after a restore"
-                )
+            self._compare_restored(original, restored, saved)
+            for number in range(saved, count):
+                expected = self._apply(original, commands[number], number)
+                self._compare_result(restored, others[number], number, expected)
 
     def test_a_snapshot_does_not_change_the_state(self) -> None:
         state = self._replay(self._decoded())
@@ -220,6 +220,66 @@ class StateConformance:
     def _alias_guard(self) -> AliasGuard:
         return AliasGuard(self.make())
 
+    @cached_property
+    def _log(self) -> tuple[Any, list[bytes]]:
+        """The type of the commands, and their encodings."""
+        command_type, _ = self._types()
+        codec = StateMachine(self.make()).codec
+        assert self._commands, "commands() returned none"
+        try:
+            log = [codec.encode_command(command, for_timer=True) for command in self._commands]
+        except TypeError as error:
+            raise AssertionError(str(error)) from error
+        return command_type, log
+
+    @property
+    def _has_own_encode(self) -> bool:
+        return type(self).encode is not StateConformance.encode
+
+    def _check_each_restore(self) -> None:
+        """Restore after every command, and apply the next one.
+
+        Snapshots go into a new state, which lacks whatever they omit, and into one that has
+        applied all commands, which keeps whatever `restore` does not replace.
+        """
+        commands, others = self._decoded(), self._decoded()
+        original, used = self.make(), self._replay(self._decoded())
+        save, load_used = serializer_of(original).save, serializer_of(used).load
+        is_custom = isinstance(original, SnapshotState)  # Otherwise each field is replaced.
+        may_differ = is_custom or isinstance(original, ComparedState) or self._has_own_encode
+        for saved in range(len(commands) + 1):
+            data = save()
+            load_used(data)
+            # Fields with the same encoding have the same digest, which takes far longer to compute.
+            if may_differ or self._fields(used) != self._fields(original):
+                self._compare_restored(original, used, saved)
+            restored = used
+            if is_custom:
+                restored = self.make()
+                serializer_of(restored).load(data)
+                self._compare_restored(original, restored, saved)
+            if saved < len(commands):
+                expected = self._apply(original, commands[saved], saved)
+                self._compare_result(restored, others[saved], saved, expected)
+
+    def _compare_restored(self, original: State, restored: State, saved: int) -> None:
+        found = self._difference(original, restored)
+        assert found is None, (
+            f"after {saved} commands the restored state differs from the original: {found}"
+        )
+        assert digest_of(restored) == digest_of(original), (
+            f"after {saved} commands the restored state has another digest, so members would "
+            "call it corrupt: check the types of its values, and what compared returns"
+        )
+
+    def _compare_result(
+        self, restored: State, command: Any, number: int, expected: Outcome
+    ) -> None:
+        result = self._apply(restored, command, number)
+        assert result == expected, (
+            f"{command!r} has the result {expected!r}, and {result!r} after a restore"
+        )
+
     def _fields(self, state: State) -> bytes | None:
         """Encode the fields without the State's own `snapshot`, if msgspec can."""
         with suppress(TypeError):
@@ -230,7 +290,7 @@ class StateConformance:
         """Describe where two states differ. Equal sets may encode in different orders."""
         if self.encode(left) == self.encode(right):
             return None
-        if type(self).encode is not StateConformance.encode:
+        if self._has_own_encode:
             return "encode returns different bytes"
         return difference(left, right, type(left).__name__)
 
@@ -245,15 +305,9 @@ class StateConformance:
 
     def _decoded(self) -> list[Any]:
         """Return new copies of the commands, as a member gets them from its log."""
-        command_type, _ = self._types()
-        machine = StateMachine(self.make())
-        commands = self._commands
-        assert commands, "commands() returned none"
-        try:
-            log = [machine.codec.encode_command(command, for_timer=True) for command in commands]
-        except TypeError as error:
-            raise AssertionError(str(error)) from error
-        return [msgspec.msgpack.decode(data, type=command_type) for data in log]
+        command_type, log = self._log
+        decode = msgspec.msgpack.Decoder(command_type).decode  # noqa: TID251 - our own encodings
+        return list(map(decode, log))
 
     def _replay(self, commands: Sequence[Any]) -> State:
         """Return a new state after these commands."""
@@ -262,12 +316,21 @@ class StateConformance:
             self._apply(state, command, number)
         return state
 
+    def _apply_function(self, state: State) -> Apply:
+        """Reuse the functions of the latest two states, because the tests alternate between two."""
+        for known, apply in self._latest:
+            if known is state:
+                return apply
+        apply = self._alias_guard.apply_function(state)
+        self._latest = (*self._latest[-1:], (state, apply))
+        return apply
+
     def _apply(self, state: State, command: Any, number: int) -> Outcome:
         """Apply a command. An exception is a result too, and must be the same on every member."""
         now = 1_800_000_000.0 + number
         context = Context(self.sender(number), now, number, 1 + number * 1000)
         try:
-            return "returned", self._alias_guard.apply_function(state)(command, context)
+            return "returned", self._apply_function(state)(command, context)
         except Exception as error:  # noqa: BLE001 - the state may raise anything
             return "raised", f"{type(error).__name__}: {error}"
 
