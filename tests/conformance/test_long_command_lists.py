@@ -4,6 +4,7 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
+from msgspec import field
 
 from tests.conformance.outcomes import failure
 from tests.conformance.test_state_suite import (
@@ -58,7 +59,7 @@ class SkipsOneRestore(Saved):
 
 
 class StoresATupleOnce(Counter):
-    latest: list[int] = []
+    latest: list[int] = field(default_factory=list)
 
     def apply(self, command: Increment, context: Context) -> int:
         latest: Any = (1,) if command.by < 0 else [1]
@@ -67,7 +68,7 @@ class StoresATupleOnce(Counter):
 
 
 class UsesSetOrderOnce(Counter):
-    names: set[str] = set()
+    names: set[str] = field(default_factory=set)
 
     def apply(self, command: Increment, context: Context) -> int:
         self.names = {"a", "bb", "ccc"}

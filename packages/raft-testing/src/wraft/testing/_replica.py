@@ -41,7 +41,8 @@ class Replica(Generic[S_co]):
     :param now: the initial time, in seconds since 1970. Only `advance` changes it
     :param seed: seeds `Context.random`
     :param check_seconds: the CPU time to spend on determinism checks before checking only some
-        commands (`wraft.core.StateChecks`), or None to disable the checks. Queries get as much again
+        commands (`wraft.core.StateChecks`), or None to disable the checks. Queries have a separate
+        budget of the same size
     :raises InvalidState: a real member could not use this class. The message lists all problems
     """
 

@@ -306,7 +306,7 @@ class StateConformance:
     def _decoded(self) -> list[Any]:
         """Return new copies of the commands, as a member gets them from its log."""
         command_type, log = self._log
-        decode = msgspec.msgpack.Decoder(command_type).decode  # noqa: TID251 - our own encodings
+        decode = msgspec.msgpack.Decoder(command_type).decode
         return list(map(decode, log))
 
     def _replay(self, commands: Sequence[Any]) -> State:
