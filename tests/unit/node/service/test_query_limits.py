@@ -144,7 +144,8 @@ async def test_waiting_watches_do_not_hold_their_results(server: Any) -> None:
     reader = Reader(server)
     for count in range(1, 201):
         reader.ask("watch", "first", [TEXT], count=count)
-    await eventually(lambda: len(server.queries._unchanged) == 200)
+    tokens = server.queries._watches._tokens
+    await eventually(lambda: [len(t.current) for t in tokens.values()] == [200])
     assert tracemalloc.get_traced_memory()[0] < 5 * LIMIT
     reader.served.on_closed()
 

@@ -1,27 +1,24 @@
-"""Answers the queries and watches of clients.
-
-A watch is a long poll: the client sends a digest of its latest result, and gets the next result
-that differs. The member reruns the queries in *rounds*, which follow changes of the state and
-become rarer as they become more expensive. Watches can therefore skip results, but never slow the
-writes down much.
-"""
+"""Runs the queries of clients, for reads and for watches."""
 
 from __future__ import annotations
 
 import asyncio
 import time
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import msgspec
 
-from wraft.core import MsgpackDecoder, Query, QueryFailed, RaftError, TooLarge
+from wraft.core import Query, QueryFailed, RaftError, TooLarge
 from wraft.core.unstable import Codec, ValueChanged
 from wraft.node._errors import UnknownQuery
-from wraft.node._service.messages import Ask, digest_of
+from wraft.node._service.messages import Ask
+from wraft.node._service.result_size import encode_within, encode_within_limits
 from wraft.node._service.time_limit import TimeLimitExceeded, call_untimed, call_with_time_limit
+from wraft.node._service.watches import SMALL_RESULT_BYTES, Watched, Watches
 
 if TYPE_CHECKING:  # The CLI imports this module, but should not load the algorithm.
     from wraft.core import Node
@@ -35,18 +32,8 @@ _MAX_VALUES: Final = 500_000
 """In a result. No signal interrupts decoding it either."""
 _QUICK: Final = 0.0001
 """Seconds. A query that takes less runs twice, which costs little beside the network's delay."""
-
-_MAX_CREDIT: Final = 0.05
-"""Seconds of idle time that count towards later pauses, so that short bursts are not delayed."""
-_PAUSE_PER_ROUND: Final = 0.0005
-_PAUSE_PER_WATCH: Final = 0.0001
-"""Seconds, for the work that is not measured: beginning a round, and waking each of its watches."""
-_PAUSE_PER_RESULT: Final = 0.003
-"""About 20 times as long as it takes to send a result and receive the next request."""
-_PAUSE_FACTOR: Final = 9
-"""Rerunning the queries of watches takes at most a tenth of the time."""
-_MAX_PAUSE: Final = 10.0
-"""Seconds. A round that has earned this pause ends, so that no pause long outlasts its cause."""
+_RECHECK_FRACTION: Final = 0.1
+"""Of the time limit, for `recheck`. A query that is stopped there runs again on its own."""
 
 
 class Queries:
@@ -56,16 +43,7 @@ class Queries:
         self.codec = Codec(node.state)
         self._codecs = {type(node.state): self.codec}
         self._node = node
-        self._unchanged: set[asyncio.Future[None]] = set()
-        """The watches that have seen the current state."""
-        self._due: set[asyncio.Future[None]] = set()
-        """The watches in the next round."""
-        self._next_round = 0.0
-        self._timer: asyncio.TimerHandle | None = None
-        self._results: dict[tuple[bytes, bool], bytes] = {}
-        """The results in this round by encoded query and `is_older`, until the state changes."""
-        self._result_bytes = 0
-        """At least the size of `_results`."""
+        self._watches = Watches(self)
         self._is_observing = False
         self._runs = Counter[str]()
         self._modifying: set[str] = set()
@@ -81,17 +59,18 @@ class Queries:
         await self._node.admin.confirm_leader(timeout=seconds)
         return self._run(type(query).__name__, lambda: query, self.codec)
 
-    def answer(self, ask: Ask, *, is_older: bool = False) -> bytes:
+    def answer(self, ask: Ask, *, is_older: bool = False, expected: bytes | None = None) -> bytes:
         """Return the encoded result of a client's query on the current state.
 
         :param is_older: the client has an earlier release than this member. Until the cluster
             switches, the active release answers it, as it does on members that are not updated
+        :param expected: the result of a run just before this one, on the same state
         """
         codec = self._active_codec() if is_older else self.codec
         if ask.method not in codec.queries:
             raise UnknownQuery(f"the member's program lacks the query {ask.method}")
         _check_size(ask.method, ask.query)
-        return self._run(ask.method, lambda: _decode(ask, codec), codec)
+        return self._run(ask.method, lambda: _decode(ask, codec), codec, expected)
 
     def _active_codec(self) -> Codec:
         state = self._node.host.active_state
@@ -114,61 +93,58 @@ class Queries:
                 "member: make it do less, or keep an index in the State"
             ) from None
 
-    async def wait_for_change(self, ask: Ask, *, is_older: bool = False) -> bytes:
-        """Return the first result whose digest is not `ask.seen`. It may be slightly stale."""
+    async def wait_for_change(self, ask: Ask, token: str = "", *, is_older: bool = False) -> bytes:
+        """Return the first result whose digest is not `ask.seen`. It may be slightly stale.
+
+        :param token: the `Caller.id` whose watches share one allowance of time
+        """
         if not self._is_observing:
             self._is_observing = True
-            self._node.observe_state(self._on_state)
-        waiting = self._due
-        while True:
-            waiting.add(turn := asyncio.get_running_loop().create_future())
-            self._schedule()
-            try:
-                await turn
-            finally:
-                self._unchanged.discard(turn)
-                self._due.discard(turn)
-            if self._next_round > (started := time.monotonic()) + _MAX_PAUSE:
-                waiting = self._due
-                continue
-            if self._result_bytes > MAX_RESULT_BYTES:
-                self._results, self._result_bytes = {}, 0
-            if (result := self._results.get((ask.query, is_older))) is None:
-                result = self._results[ask.query, is_older] = self.answer(ask, is_older=is_older)
-                self._result_bytes += len(result)
-            is_new = digest_of(result) != ask.seen
-            self._next_round += _PAUSE_PER_WATCH + _PAUSE_FACTOR * (time.monotonic() - started)
-            if is_new:
-                self._next_round += _PAUSE_PER_RESULT
-                return result
-            waiting = self._unchanged
-            del result  # No `Budget` counts it.
+            self._node.observe_state(self._watches.on_state)
+        return await self._watches.wait(token, Watched(ask.method, ask.query, is_older), ask.seen)
 
-    def _on_state(self) -> None:
-        self._results.clear()
-        if self._unchanged:
-            self._due |= self._unchanged
-            self._unchanged.clear()
-            self._schedule()
+    def evaluate(self, watched: Watched, expected: bytes | None = None) -> bytes:
+        """Like `answer`, for `Watches`."""
+        ask = Ask(0, watched.query, wait=True, method=watched.method)
+        return self.answer(ask, is_older=watched.is_older, expected=expected)
 
-    def _schedule(self) -> None:
-        if self._due and self._timer is None:
-            delay = self._next_round - time.monotonic()
-            self._timer = asyncio.get_running_loop().call_later(delay, self._begin_round)
+    def recheck(self, known: Iterable[tuple[Watched, bytes]]) -> tuple[int, bytes | None]:
+        """See `Evaluator.recheck`.
 
-    def _begin_round(self) -> None:
-        self._timer = None
-        if time.monotonic() < self._next_round:  # The latest round has taken longer than expected.
-            self._schedule()
-            return
-        self._next_round = max(self._next_round, time.monotonic() - _MAX_CREDIT) + _PAUSE_PER_ROUND
-        self._results.clear()
-        for turn in self._due:
-            if not turn.done():
-                turn.set_result(None)
-        self._due.clear()
+        This is several times faster than `evaluate`, because the queries share one time limit, and
+        a result that was sent before needs no checks.
+        """
+        unchanged, changed = 0, None
 
-    def _run(self, name: str, get_query: Callable[[], Query[Any, Any]], codec: Codec) -> bytes:
+        def compare(state: object, codec: Codec) -> bytes | None:
+            nonlocal unchanged
+            for (name, arguments, is_older), old in known:
+                runs = self._runs[name] + 1
+                is_active = is_older or codec is self.codec
+                if not is_active or name in self._modifying or _is_power_of_two(runs):
+                    break
+                self._runs[name] = runs
+                result = codec.run(codec.decode_query(name, arguments), state)
+                if (new := encode_within(result, SMALL_RESULT_BYTES)) != old:
+                    return new
+                unchanged += 1
+            return None
+
+        # `evaluate` reports the errors.
+        with suppress(Exception, SystemExit, asyncio.CancelledError, TimeLimitExceeded):
+            state = self._node.host.active_state
+            if codec := self._codecs.get(type(state)):
+                limit = self._limit * _RECHECK_FRACTION
+                changed = call_with_time_limit(partial(compare, state, codec), limit)
+        return unchanged, changed
+
+    def _run(
+        self,
+        name: str,
+        get_query: Callable[[], Query[Any, Any]],
+        codec: Codec,
+        expected: bytes | None = None,
+    ) -> bytes:
         """Decode and run a query within the time limit, and check that it modifies nothing."""
 
         def run() -> bytes:
@@ -179,6 +155,8 @@ class Queries:
             query, state = get_query(), self._node.host.active_state
             started = time.perf_counter()
             result = self._evaluate(query, codec, state)
+            if expected is not None:
+                return result, result != expected and name not in self._varying
             if time.perf_counter() - started >= _QUICK or name in self._varying:
                 return result, False
             try:  # If it removes what it returns, the result differs, however large the State is.
@@ -241,14 +219,7 @@ def _modifies(name: str) -> QueryFailed:
 
 
 def _encode_within_limit(result: object) -> bytes:
-    """Encode a result, or raise `BufferError`. One that repeats an object can take gigabytes."""
-    for size in MAX_RESULT_BYTES >> 12, MAX_RESULT_BYTES >> 6, MAX_RESULT_BYTES:
-        with suppress(BufferError), memoryview(buffer := bytearray(size)):  # Now it cannot grow.
-            msgspec.msgpack.Encoder().encode_into(result, buffer)
-            if len(buffer) > _MAX_VALUES:
-                MsgpackDecoder(msgspec.Raw, max_values=_MAX_VALUES).decode(bytes(buffer))
-            return bytes(buffer)
-    raise BufferError
+    return encode_within_limits(result, MAX_RESULT_BYTES, _MAX_VALUES)
 
 
 def _decode(ask: Ask, codec: Codec) -> Query[Any, Any]:
