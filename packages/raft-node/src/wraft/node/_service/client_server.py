@@ -493,7 +493,7 @@ class ServedClient:
             if not self._has_read:
                 await self._confirm_leader(node)
             queries = cast("Queries", self._server.queries)
-            return await queries.wait_for_change(ask, is_older=self._is_older)
+            return await queries.wait_for_change(ask, self.caller.id, is_older=self._is_older)
 
         await self._answer(ask.number, wait_for_change())
 
