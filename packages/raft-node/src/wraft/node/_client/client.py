@@ -43,6 +43,7 @@ from wraft.core.unstable import (
     resolve,
 )
 from wraft.node._client.batches import Batches
+from wraft.node._client.shared_watches import SharedWatches
 from wraft.node._errors import ClientRejected, NotConnected, PermissionDenied, UnknownQuery
 from wraft.node._service.control_socket import LocalConnector, NotRunning
 from wraft.node._service.messages import (
@@ -204,6 +205,7 @@ class Client(Generic[S_co]):
         releases = releases_of(kind)
         self._batches = Batches(self._send, Converter(kind, releases.number))
         self._queries = PendingQueries(self._send)
+        self._watches = SharedWatches(self._ask)
         self._reconnection = Reconnection(
             self._connector,
             encode(
@@ -372,7 +374,7 @@ class Client(Generic[S_co]):
         while True:
             self._require_running()
             with suppress(NoLeader):
-                data = await self._ask(replace(ask, wait=True, seen=digest_of(data)))
+                data = await self._watches.ask(replace(ask, wait=True, seen=digest_of(data)))
                 if (result := decode(data)) != previous:
                     return data, result
 
