@@ -248,7 +248,7 @@ async def test_a_query_that_is_too_large_fails_alone() -> None:
 async def test_too_many_waiting_queries_are_overload(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(budget, "_MAX_REQUEST_BYTES", 1)
     async with cluster() as members, members.client() as client:
-        watches = [client.watch(Store.get("colour")) for _ in range(2)]
+        watches = [client.watch(Store.get(key)) for key in ("colour", "size")]
         for watch in watches:
             await anext(watch)
         waiting, surplus = (asyncio.ensure_future(anext(watch)) for watch in watches)

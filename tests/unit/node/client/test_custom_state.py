@@ -249,8 +249,9 @@ async def test_idle_watches_run_no_query(members: Members, monkeypatch: pytest.M
         watches = [client.watch(Tickets.remaining) for _ in range(20)]
         await asyncio.gather(*map(anext, watches))
         waiting = asyncio.gather(*map(anext, watches))
-        await eventually(lambda: len(queries._unchanged) == 20)
-        assert queries._timer is None
+        tokens = queries._watches._tokens
+        await eventually(lambda: any(token.current for token in tokens.values()))
+        assert queries._watches._timer is None
         monkeypatch.setattr(queries, "_run", run := Mock(wraps=queries._run))
         await client.propose(Tickets.buy(1))
         assert (await waiting, run.call_count) == ([999] * 20, 1)
