@@ -14,7 +14,7 @@ class Member:
         self._watches = SharedWatches(self._send)
 
     async def _send(self, _: Ask) -> bytes:
-        self.requests.append(request := asyncio.get_running_loop().create_future())
+        self.requests.append(request := asyncio.Future[bytes]())
         return await request
 
     async def watch(self, *asks: Ask) -> list[asyncio.Task[bytes]]:
