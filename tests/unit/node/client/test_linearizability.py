@@ -26,7 +26,7 @@ async def break_links(connectors: list[MemoryConnector], rng: Random) -> None:
 
 
 async def test_the_calls_of_clients_are_linearizable(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("wraft.node._client.client._MAX_DELAY", 0.05)
+    monkeypatch.setattr("wraft.node._client.reconnection._MAX_DELAY", 0.05)
     recorder: Recorder[int, int] = Recorder()
     rng = Random(1)
     async with three() as members:

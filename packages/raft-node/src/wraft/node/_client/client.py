@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import atexit
 import logging
 import os
 import threading
@@ -15,11 +14,9 @@ from collections.abc import (
     Iterator,
     Sequence,
 )
-from contextlib import AbstractAsyncContextManager, suppress
-from dataclasses import dataclass, field
+from contextlib import suppress
 from functools import partial
 from itertools import count
-from random import SystemRandom
 from typing import Any, Final, Generic, Protocol, Self, TypeVar, overload
 
 from msgspec import DecodeError
@@ -30,34 +27,30 @@ from wraft.core.interfaces import ApplyState, Command_contra, Result_co, S_co
 from wraft.core.unstable import (
     Codec,
     Converter,
-    Latch,
     NodeThread,
     Outcome,
-    active_gevent,
     check_no_token,
     check_not_importing,
     check_number,
     check_type,
-    command_failure,
     releases_of,
     resolve,
 )
 from wraft.node._client.batches import Batches
+from wraft.node._client.loop_thread import LoopThread, call_cancellable
+from wraft.node._client.pending_queries import PendingQueries, TimeLimit
+from wraft.node._client.reconnection import Connector, Reconnection
 from wraft.node._errors import ClientRejected, NotConnected, PermissionDenied, UnknownQuery
 from wraft.node._service.control_socket import LocalConnector, NotRunning
 from wraft.node._service.messages import (
     DENIED,
-    PAGE_BYTES,
     Answered,
     Answers,
     Applied,
     Ask,
-    Connection,
     ErrorResponse,
-    Forget,
     Hello,
     LeaderChanged,
-    NextPage,
     Page,
     Rejected,
     SnapshotInstalled,
@@ -68,7 +61,6 @@ from wraft.node._service.messages import (
     encode,
 )
 from wraft.transport.common.client_token import ClientToken
-from wraft.transport.common.dialing import retry_delay
 
 C = TypeVar("C")
 T = TypeVar("T")
@@ -392,7 +384,7 @@ class Client(Generic[S_co]):
 
     async def _read(self, ask: Ask) -> bytes:
         self._require_running()
-        reason, limit = "no answer in time", _TimeLimit(self._timeout)
+        reason, limit = "no answer in time", TimeLimit(self._timeout)
         while True:
             try:
                 return await self._ask(ask, limit)
@@ -403,7 +395,7 @@ class Client(Generic[S_co]):
                     reason = f"no member is connected: {self._error}"
                 raise NoLeader(f"{reason}: nothing was read") from None
 
-    async def _ask(self, ask: Ask, limit: _TimeLimit | None = None) -> bytes:
+    async def _ask(self, ask: Ask, limit: TimeLimit | None = None) -> bytes:
         """During a rolling update, look for a member whose program has the query."""
         attempts = count(1)
         while True:
@@ -586,7 +578,7 @@ class BlockingClient(Generic[S_co]):
         def receive(_: int) -> T:
             nonlocal data
             start = partial(client._next_result, ask, decode, data)  # noqa: SLF001 - as above
-            data, result = _call_cancellable(self.call, start)
+            data, result = call_cancellable(self.call, start)
             return result
 
         # Not a generator, which an exception would exhaust, and a fork could leave "executing".
@@ -658,326 +650,3 @@ def connector(
             settings, ping_interval=_SILENCE_TIMEOUT / 6, dead_after=_SILENCE_TIMEOUT
         )
     return TcpClient(credential, server, settings=settings)
-
-
-_ERRORS: Final[dict[str, Callable[[str], Exception]]] = {
-    "NoLeader": errors.NoLeader,
-    "Overloaded": errors.Overloaded,
-    "PermissionDenied": PermissionDenied,
-    "QueryFailed": errors.QueryFailed,
-    "UnknownQuery": UnknownQuery,
-    "TooLarge": errors.TooLarge,
-    "InvalidConfig": errors.InvalidConfig,
-    "ValueError": errors.InvalidConfig,
-}
-
-
-class _TimeLimit:
-    """When a read fails, over all its attempts. Each page of a large answer restarts it."""
-
-    def __init__(self, seconds: float) -> None:
-        self._seconds = seconds
-        self.restart()
-
-    def restart(self) -> None:
-        self.expires = asyncio.get_running_loop().time() + self._seconds
-
-
-@dataclass
-class _PendingQuery:
-    message: bytes
-    answered: asyncio.Future[bytes]
-    limit: _TimeLimit | None
-    needs_leader: bool
-    pages: bytearray = field(default_factory=bytearray)
-
-
-class PendingQueries:
-    """Tracks unanswered queries, and resends them whenever the client connects to a member.
-
-    :param send: sends a message to the member, if one is connected
-    """
-
-    def __init__(self, send: Callable[[bytes], None]) -> None:
-        self._send = send
-        self._is_connected = False
-        self._numbers = count()
-        self._pending: dict[int, _PendingQuery] = {}
-        self._timer: asyncio.TimerHandle | None = None
-        """One for all reads, because a timer for each would take a quarter of their time."""
-        self.answers = 0
-        """Counts the answers and pages of reads. Watches do not count: they need no leader."""
-
-    @property
-    def is_reading(self) -> bool:
-        """Whether a read is pending."""
-        return any(pending.needs_leader for pending in self._pending.values())
-
-    async def ask(self, ask: Ask, limit: _TimeLimit | None = None) -> bytes:
-        """Number and send a query, and return its encoded answer.
-
-        :raises TimeoutError: the limit has expired
-        :raises NoLeader: the member has found no leader for a while
-        :raises Overloaded: too many queries are pending
-        :raises TooLarge: the query does not fit in a message
-        """
-        number = next(self._numbers)
-        message = encode(replace(ask, number=number))
-        if len(message) > PAGE_BYTES:  # It would break every connection that it is resent on.
-            raise errors.TooLarge(f"the query has {len(message)} bytes, the limit is {PAGE_BYTES}")
-        answered: asyncio.Future[bytes] = asyncio.get_running_loop().create_future()
-        pending = _PendingQuery(message, answered, limit, needs_leader=not ask.wait)
-        self._pending[number] = pending
-        if limit is not None:
-            self._wake_by(limit.expires)
-        if self._is_connected:
-            self._send(message)
-        try:
-            return await answered
-        except asyncio.CancelledError:
-            self._send(encode(Forget(number)))
-            raise
-        finally:
-            del self._pending[number]
-
-    def _wake_by(self, time: float) -> None:
-        if self._timer is None or time < self._timer.when():
-            self._cancel_timer()
-            self._timer = asyncio.get_running_loop().call_at(time, self._expire)
-
-    def _cancel_timer(self) -> None:
-        if self._timer is not None:
-            self._timer.cancel()
-            self._timer = None
-
-    def _expire(self) -> None:
-        self._timer, now = None, asyncio.get_running_loop().time()
-        for pending in self._pending.values():
-            if pending.limit is None or pending.answered.done():
-                continue
-            if pending.limit.expires <= now:
-                pending.answered.set_exception(TimeoutError())
-            else:
-                self._wake_by(pending.limit.expires)
-
-    def on_lost(self) -> None:
-        """No member is connected."""
-        self._is_connected = False
-
-    def fail_all(self, error: Callable[[], RaftError]) -> None:
-        self._cancel_timer()
-        for pending in self._pending.values():
-            if not pending.answered.done():
-                pending.answered.set_exception(error())
-
-    def on_welcome(self) -> None:
-        """Resend all pending queries to the newly connected member."""
-        self._is_connected = True
-        for pending in self._pending.values():
-            pending.pages = bytearray()  # This member may answer from a later state.
-            if not pending.answered.done():
-                self._send(pending.message)
-
-    def on_answer(self, answer: Answered | ErrorResponse) -> None:
-        """Complete a query with its answer or error."""
-        pending = self._pending.get(answer.number)
-        if pending is None or pending.answered.done():
-            return
-        if isinstance(answer, Answered):
-            self.answers += pending.needs_leader
-            pending.answered.set_result(answer.answer)
-        elif answer.refusal:
-            pending.answered.set_exception(command_failure(answer.refusal))
-        else:
-            error = _ERRORS.get(answer.error, RaftError)
-            pending.answered.set_exception(error(answer.message))
-
-    def on_page(self, page: Page) -> None:
-        """Collect one page of an answer."""
-        self._send(encode(NextPage()))
-        pending = self._pending.get(page.number)
-        if pending is not None and not pending.answered.done():
-            self.answers += pending.needs_leader
-            pending.pages += page.data
-            if pending.limit is not None:
-                pending.limit.restart()
-            if page.is_last:
-                pending.answered.set_result(bytes(pending.pages))
-
-
-# --- staying connected ----------------------------------------------------------------------------
-
-_FIRST_DELAY: Final = 0.05
-_MAX_DELAY: Final = 2.0
-_STABLE_AFTER: Final = 1.0
-"""Seconds after which a connection counts as stable."""
-
-
-class Connector(Protocol):
-    """Opens connections to members."""
-
-    async def connect(
-        self, on_message: Callable[[bytes], None], on_ended: Callable[[str], None], /
-    ) -> Connection:
-        """Connect to a member. If there are several, successive calls rotate through them.
-
-        :raises OSError: no member was reached; the message says why. If the error has `is_final`
-            set, a client that has never been connected gives up
-        """
-        ...
-
-
-@dataclass(eq=False)
-class Reconnection:
-    """Keeps a client connected, switching members when a connection is lost. Runs until cancelled.
-
-    :param hello: the first message to each member
-    :param on_message: called with each message from the member
-    :param on_lost: called when the connection has ended
-    :param on_failed: called with the error after each attempt that failed
-    """
-
-    connector: Connector
-    hello: bytes
-    on_message: Callable[[bytes], None]
-    on_lost: Callable[[], None]
-    on_failed: Callable[[OSError], None]
-    error: str = ""
-    """Why the latest connection has ended, or could not be made."""
-    _connection: Connection | None = None
-    _ended: asyncio.Future[str] | None = None
-
-    def send(self, message: bytes) -> None:
-        """Send a message, if a member is connected. Disconnect if the send buffer is full."""
-        if self._connection is not None and not self._connection.send(message):
-            self.leave("it reads too slowly")
-
-    def leave(self, reason: str) -> None:
-        """Switch to another member, ignoring any further messages from this one."""
-        if self._ended is not None:
-            resolve(self._ended, reason)
-
-    async def run(self) -> None:
-        """Reconnect forever, with backoff."""
-        loop = asyncio.get_running_loop()
-        rng = SystemRandom()
-        failures = 0
-        while True:
-            started = loop.time()
-            await self._connect_once(loop.create_future())
-            failures = 0 if loop.time() - started > _STABLE_AFTER else failures + 1
-            if failures:
-                await asyncio.sleep(retry_delay(rng, failures, _FIRST_DELAY, _MAX_DELAY))
-
-    async def _connect_once(self, ended: asyncio.Future[str]) -> None:
-        """Connect to a member, and return when the connection has ended."""
-
-        def on_message(message: bytes) -> None:
-            if not ended.done():
-                self.on_message(message)
-
-        try:
-            connection = await self.connector.connect(on_message, partial(resolve, ended))
-        except OSError as error:
-            self.error = str(error)
-            self.on_failed(error)
-            return
-        self._connection, self._ended = connection, ended
-        try:
-            self.send(self.hello)
-            self.error = await ended
-            _log.info("the client is disconnecting from its member: %s", self.error)
-        finally:
-            self._connection = self._ended = None
-            connection.close("the client has left")
-            self.on_lost()
-
-
-class LoopThread:
-    """Enters `context` in a new thread, for programs without an event loop."""
-
-    def __init__(self, context: AbstractAsyncContextManager[object]) -> None:
-        self._context = context
-        self._process = os.getpid()
-        self._entered, self._ended = Latch(), Latch()
-        self._error: BaseException | None = None
-        self._end: Callable[[], object] | None = None
-        if gevent := active_gevent():
-            gevent.get_hub()  # Two threads can deadlock if both import gevent's event loop.
-            atexit.register(self._stop_at_exit)
-            # In a greenlet, the event loop would continue in forked processes, and count as running
-            # in all other greenlets, where Django would then refuse to use its database.
-            gevent.monkey.get_original("_thread", "start_new_thread")(self._run, ())
-        else:
-            # A daemon thread, so that a program can exit even if it forgets `stop`.
-            threading.Thread(target=self._run, name="wraft client", daemon=True).start()
-
-    @property
-    def is_alive(self) -> bool:
-        """Whether the thread runs, and belongs to this process."""
-        return not self._ended.is_set and self._process == os.getpid()
-
-    def wait_until_entered(self) -> None:
-        """Wait until the context is entered, or raise its error."""
-        if not self._entered.is_set:
-            self._entered.wait()
-        if self._error is not None:
-            raise self._error
-
-    def stop(self) -> None:
-        """Leave the context, and wait until the event loop is closed."""
-        self._entered.wait()
-        with suppress(RuntimeError):  # Another thread has stopped it.
-            if self._end is not None:
-                self._end()
-        self._ended.wait()
-
-    def _stop_at_exit(self) -> None:
-        """Python can crash if it exits while another thread is inside a greenlet."""
-        if self.is_alive:
-            self.stop()
-
-    def _run(self) -> None:
-        try:
-            asyncio.run(self._main())
-        except BaseException as error:
-            if self._entered.is_set:
-                raise
-            self._error = error
-        finally:
-            if gevent := active_gevent():
-                # Each thread has a hub, with open files. It is a greenlet, so `stop` must wait.
-                gevent.get_hub().destroy()
-                atexit.unregister(self._stop_at_exit)
-            self._ended.set()
-            self._entered.set()
-
-    async def _main(self) -> None:
-        end = asyncio.Event()
-        self._end = partial(asyncio.get_running_loop().call_soon_threadsafe, end.set)
-        async with self._context:
-            self._entered.set()
-            await end.wait()
-
-
-def _call_cancellable(
-    call: Callable[[Callable[[], Coroutine[Any, Any, T]]], T],
-    start: Callable[[], Coroutine[Any, Any, T]],
-) -> T:
-    """Return `call(start)`, and cancel the coroutine if the blocked caller is interrupted."""
-    tasks: list[Any] = []
-    is_abandoned = False
-
-    async def run() -> T:
-        tasks.append(asyncio.current_task())
-        if is_abandoned:
-            raise asyncio.CancelledError
-        return await start()
-
-    try:
-        return call(run)
-    except BaseException:
-        is_abandoned = True
-        with suppress(IndexError, RuntimeError):  # It has not started, or its loop has ended.
-            tasks[0].get_loop().call_soon_threadsafe(tasks[0].cancel)
-        raise

@@ -5,7 +5,7 @@ from contextlib import suppress
 from typing import Any, Final, Self, TypeVar
 
 from wraft.core import MsgpackDecoder
-from wraft.node._client.client import Connector
+from wraft.node._client.reconnection import Connector
 from wraft.node._errors import DataDirectoryRefused, ExitCode, RequestFailed
 from wraft.node._member.requests import Request
 from wraft.node._service.control_socket import MAX_REQUEST_BYTES, NotRunning
