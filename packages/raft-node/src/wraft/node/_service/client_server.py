@@ -532,6 +532,8 @@ class ServedClient:
 
     async def _send_when_possible(self, answer: Answered | Page | ErrorResponse) -> None:
         message = encode(answer)
+        if not self._sending.locked() and self._connection.send(message):
+            return
         async with self._sending:  # Only one of the waiting answers polls.
             while not self._connection.send(message):  # noqa: ASYNC110 - nothing reports it
                 await asyncio.sleep(POLL_INTERVAL)

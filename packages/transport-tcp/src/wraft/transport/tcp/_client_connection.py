@@ -68,6 +68,7 @@ class ClientConnection:
         self.send = self._protocol.send
         """Send a message. Returns False if it is too large, the queue is full, or the connection
         has ended."""
+        connection.may_hold = True
         connection.receive = self._protocol.receive
         connection.on_drained = self._protocol.on_drained
         self._protocol.on_opened()

@@ -25,6 +25,9 @@ _MAX_UNPROVED: Final = 64 * 2**10
 _UNPROVED_OVERHEAD: Final = 256
 """What each TLS record and each frame adds to that count. Thousands of tiny ones take long."""
 _TLS_RECORD: Final = 16_384
+_MAX_HELD: Final = 32
+"""Frames that may share a TLS record. With more, the two ends would take turns being idle."""
+_MAX_HELD_SIZE: Final = _TLS_RECORD // _MAX_HELD
 _PREFIX: Final = LENGTH.size
 _NOT_SENT: Final = 128 * 2**10
 """Bytes that the kernel may hold before it sends them. Small messages cannot overtake these."""
@@ -76,6 +79,12 @@ class TlsConnection(asyncio.Protocol):
         self.is_refused = False
         """It ended because the other end has another cluster key."""
         self.receive = lambda _: None
+        self.may_hold = False
+        """Whether small frames may wait for the next iteration of the event loop, to be sent
+        together. Those between members must not, because they include heartbeats."""
+        self._held: list[bytes] = []
+        self._received = 0
+        """The frames in the latest data. After several, several will probably be sent."""
         self._owner = owner
         self._contexts = tls
         self._unproved = _MAX_UNPROVED
@@ -86,7 +95,6 @@ class TlsConnection(asyncio.Protocol):
         self._closing: asyncio.TimerHandle | None = None
         self.unparsed = b""
         """The start of a frame that has not arrived in full."""
-        """The beginning of a frame that has not arrived completely."""
         self._transport: asyncio.Transport
 
     # ------------------------------------------------------------------------------- what it is for
@@ -96,10 +104,28 @@ class TlsConnection(asyncio.Protocol):
         if self._is_closed or self._transport.is_closing():
             return False
         data = LENGTH.pack(flags | len(frame)) + frame
+        held = self._held
+        if not held and not (self.may_hold and self._received > 1):
+            self._write(data)
+            return True
+        held.append(data)
+        if len(held) == _MAX_HELD or len(data) > _MAX_HELD_SIZE:
+            self._send_held()
+        elif len(held) == 1:
+            asyncio.get_running_loop().call_soon(self._send_held)
+        return True
+
+    def _send_held(self) -> None:
+        """A TLS record and a system call for each frame would cost more than a small query."""
+        data = b"".join(self._held)
+        self._held.clear()
+        if data and not self._is_closed and not self._transport.is_closing():
+            self._write(data)
+
+    def _write(self, data: bytes) -> None:
         while data:  # OpenSSL takes one record at a time.
             data = data[self._encrypt(data) :]
         self._transport.write(self._outgoing.read())
-        return True
 
     def send_control(self, frame: bytes) -> None:
         self.transmit(frame, CONTROL)
@@ -128,6 +154,7 @@ class TlsConnection(asyncio.Protocol):
 
     def close(self) -> None:
         """Flush, close, and stop reporting events. Idempotent."""
+        self._send_held()
         self._end()
         if not self._transport.is_closing():  # In Python 3.11.2, `abort` fails after a second call.
             self._transport.close()
@@ -175,6 +202,7 @@ class TlsConnection(asyncio.Protocol):
         if not self.is_proved and not self._continue_handshake(len(data)):
             return
         read = self._read
+        self._received = 0
         try:
             while incoming.pending:
                 plain = read(_TLS_RECORD)
@@ -286,6 +314,7 @@ class TlsConnection(asyncio.Protocol):
             if is_control:
                 self._owner.on_control(self, frame)
             else:
+                self._received += 1
                 self.receive(frame)
             if self._is_closed:
                 return
@@ -296,6 +325,7 @@ class TlsConnection(asyncio.Protocol):
     def _lose(self, detail: str) -> None:
         if not self._is_closed:
             self.error = detail
+            self._held.clear()  # After an error, TLS may be unable to encrypt them.
             self.close()
             self._owner.on_lost(self, detail)
 
