@@ -14,8 +14,8 @@ from tests.unit.node.store import Store
 from tests.waiting import eventually
 from wraft.node import Client
 from wraft.node._client.client import connector
-from wraft.node._client.pending_queries import PendingQueries
 from wraft.node._client.command_connection import CommandConnection
+from wraft.node._client.pending_queries import PendingQueries
 from wraft.node._member.requests import GetState
 from wraft.node._service import client_server
 from wraft.node._service.messages import Page

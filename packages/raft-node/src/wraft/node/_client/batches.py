@@ -37,6 +37,8 @@ class Batches:
         self._proposed_at = 0
         self._has_leader = False
         """Whether the client is connected to a member that knows the leader."""
+        self._drained: asyncio.Future[None] | None = None
+        """While it is set, new batches wait. It is done when none is in flight."""
         self._flush_handle: asyncio.Handle | None = None
         self._timer: asyncio.TimerHandle | None = None
         self._timer_at = inf
@@ -141,6 +143,10 @@ class Batches:
 
     def _flush(self) -> None:
         self._flush_handle = None
+        if self._drained is not None:
+            if len(self._proposals) <= len(self._proposals.waiting):
+                resolve(self._drained, None)
+            return
         while self._has_leader and self._proposals.is_ready():
             self._propose([self._proposals.take(self._loop.time(), self._proposed_at)])
             self._set_timer()
@@ -163,6 +169,16 @@ class Batches:
         self._timer_at = inf
         self._propose(self._proposals.due(self._loop.time()))
         self._set_timer()
+
+    async def drain(self) -> None:
+        """Wait until no batch is in flight. Meanwhile, new ones are held back."""
+        self._drained = self._loop.create_future()
+        self._flush_soon()
+        try:
+            await self._drained
+        finally:
+            self._drained = None
+            self._flush_soon()
 
     async def wait_until_idle(self) -> None:
         """Wait until everything that was proposed has an outcome, or no member is connected."""

@@ -37,6 +37,7 @@ from wraft.core.unstable import (
     resolve,
 )
 from wraft.node._client.batches import Batches
+from wraft.node._client.leader_affinity import LeaderAffinity
 from wraft.node._client.loop_thread import LoopThread, call_cancellable
 from wraft.node._client.pending_queries import PendingQueries, TimeLimit
 from wraft.node._client.reconnection import Connector, Reconnection
@@ -108,7 +109,8 @@ class Client(Generic[S_co]):
 
     The client talks to one member at a time and learns the addresses of the others. It fails over
     if its member stops, is silent for about 2 seconds, has no leader, cannot reach the leader, or
-    is lagging. Each command is still applied only once.
+    is lagging. While it writes a lot, it moves to the leader if it can reach it. Each command is
+    still applied only once.
 
     The client sticks to the first cluster that it reaches, and follows that cluster through a
     forced recovery. If it reaches a member of any other cluster, it logs an error and disconnects.
@@ -211,6 +213,7 @@ class Client(Generic[S_co]):
             on_lost=self._on_lost,
             on_failed=self._on_failed,
         )
+        self._affinity = LeaderAffinity(self._reconnection, self._batches, self._accepts)
         self._is_stopped = False
         self._running = loop.create_task(self._reconnection.run())
         try:
@@ -488,6 +491,9 @@ class Client(Generic[S_co]):
             self._batches.on_welcome(welcome)
             self._queries.on_welcome()
 
+    def _accepts(self, welcome: Welcome) -> bool:
+        return bool(welcome.cluster) and _why_refused(welcome, *self._cluster) is None
+
     def _leave_without_leader(self, change: LeaderChanged) -> None:
         self._cancel_leaving()
         shortest, longest = _LEADER_TIMEOUT
@@ -500,7 +506,12 @@ class Client(Generic[S_co]):
             self._leaving = asyncio.get_running_loop().call_later(self._leader_timeout, leave)
         else:
             self._leader_timeout = shortest
-            self._leaving = asyncio.create_task(self._leave_without_answers())
+            self._leaving = asyncio.create_task(self._review_member(change.leader))
+
+    async def _review_member(self, leader: str) -> None:
+        async with asyncio.TaskGroup() as group:
+            group.create_task(self._affinity.follow(leader))
+            await self._leave_without_answers()
 
     async def _leave_without_answers(self) -> None:
         """Leave a member that hears the leader but cannot reach it.

@@ -8,7 +8,6 @@ from collections.abc import (
     Callable,
 )
 from dataclasses import dataclass
-from functools import partial
 from random import SystemRandom
 from typing import Final, Protocol
 
@@ -42,6 +41,39 @@ class Connector(Protocol):
         ...
 
 
+class Link:
+    """One connection to a member. Its messages are kept until `deliver_to` is called."""
+
+    connection: Connection
+
+    def __init__(self) -> None:
+        self.ended: asyncio.Future[str] = asyncio.get_running_loop().create_future()
+        """Done with the reason when the link has ended. Later messages are ignored."""
+        self._kept: list[bytes] = []
+        self._deliver: Callable[[bytes], None] = self._kept.append
+
+    def on_message(self, message: bytes) -> None:
+        if not self.ended.done():
+            self._deliver(message)
+
+    def deliver_to(self, deliver: Callable[[bytes], None]) -> None:
+        """Pass on all messages, beginning with those that have already arrived."""
+        self._deliver = deliver
+        while self._kept:
+            self.on_message(self._kept.pop(0))
+
+    def send(self, message: bytes) -> None:
+        """Send a message, or end the link if the send buffer is full."""
+        if not self.connection.send(message):
+            self.end("it reads too slowly")
+
+    def end(self, reason: str) -> None:
+        resolve(self.ended, reason)
+
+    def close(self) -> None:
+        self.connection.close("the client has left")
+
+
 @dataclass(eq=False)
 class Reconnection:
     """Keeps a client connected, switching members when a connection is lost. Runs until cancelled.
@@ -59,18 +91,19 @@ class Reconnection:
     on_failed: Callable[[OSError], None]
     error: str = ""
     """Why the latest connection has ended, or could not be made."""
-    _connection: Connection | None = None
-    _ended: asyncio.Future[str] | None = None
+    link: Link | None = None
+    """The link in use."""
+    _next: Link | None = None
 
     def send(self, message: bytes) -> None:
         """Send a message, if a member is connected. Disconnect if the send buffer is full."""
-        if self._connection is not None and not self._connection.send(message):
-            self.leave("it reads too slowly")
+        if self.link is not None:
+            self.link.send(message)
 
     def leave(self, reason: str) -> None:
         """Switch to another member, ignoring any further messages from this one."""
-        if self._ended is not None:
-            resolve(self._ended, reason)
+        if self.link is not None:
+            self.link.end(reason)
 
     async def run(self) -> None:
         """Reconnect forever, with backoff."""
@@ -79,30 +112,46 @@ class Reconnection:
         failures = 0
         while True:
             started = loop.time()
-            await self._connect_once(loop.create_future())
+            await self._connect_once()
             failures = 0 if loop.time() - started > _STABLE_AFTER else failures + 1
             if failures:
                 await asyncio.sleep(retry_delay(rng, failures, _FIRST_DELAY, _MAX_DELAY))
 
-    async def _connect_once(self, ended: asyncio.Future[str]) -> None:
-        """Connect to a member, and return when the connection has ended."""
+    def adopt(self, link: Link) -> None:
+        """Switch to a link that has had its `hello`, and deliver what it has received since."""
+        if self.link is None:  # A search for any member has begun.
+            link.close()
+        else:
+            self._next = link
+            self.link.end("it is not the leader")
 
-        def on_message(message: bytes) -> None:
-            if not ended.done():
-                self.on_message(message)
-
+    async def _connect_once(self) -> None:
+        """Connect to a member, and return when no connection is left."""
+        link = Link()
         try:
-            connection = await self.connector.connect(on_message, partial(resolve, ended))
+            link.connection = await self.connector.connect(link.on_message, link.end)
         except OSError as error:
             self.error = str(error)
             self.on_failed(error)
             return
-        self._connection, self._ended = connection, ended
+        link.send(self.hello)
+        self._next = link
         try:
-            self.send(self.hello)
-            self.error = await ended
+            while self._next is not None:
+                link, self._next = self._next, None
+                await self._use(link)
+        finally:
+            if self._next is not None:
+                self._next.close()
+                self._next = None
+
+    async def _use(self, link: Link) -> None:
+        self.link = link
+        try:
+            link.deliver_to(self.on_message)
+            self.error = await link.ended
             _log.info("the client is disconnecting from its member: %s", self.error)
         finally:
-            self._connection = self._ended = None
-            connection.close("the client has left")
+            self.link = None
+            link.close()
             self.on_lost()

@@ -96,7 +96,33 @@ class TcpClient:
         :param on_ended: called with the reason when the connection ends, unless you close it
         :raises NoMemberFound: no member was reached at any known address
         """
-        addresses = self._next_addresses()
+        return await self._connect(self._next_addresses(), on_message, on_ended)
+
+    async def connect_to(
+        self, member: str, on_message: Callable[[bytes], None], on_ended: Callable[[str], None]
+    ) -> ClientConnection:
+        """Connect to this member and no other. Otherwise like `connect`.
+
+        The given addresses come before those that the member advertises, because they may be the
+        intended route to it, such as a proxy. No address is tried that `connect` would not try.
+
+        :raises NoMemberFound: the member is not known to listen, or no address leads to it
+        """
+        own = list(self._book.addresses_of(member))
+        if not own:
+            raise NoMemberFound({}, is_final=False)
+        others = set(self._learned()).difference(own)
+        given = [address for address in self._given if address not in others]
+        given.sort(key=lambda address: address not in own)
+        return await self._connect(list(dict.fromkeys(given + own)), on_message, on_ended, member)
+
+    async def _connect(
+        self,
+        addresses: list[Address],
+        on_message: Callable[[bytes], None],
+        on_ended: Callable[[str], None],
+        wanted: str | None = None,
+    ) -> ClientConnection:
         waiting: deque[tuple[Address, Address | None]] = deque(
             (address, None) for address in addresses
         )
@@ -125,6 +151,7 @@ class TcpClient:
                         learn=self._book.merge,
                         on_message=on_message,
                         on_ended=on_ended,
+                        wanted=wanted,
                     )
                     attempts[asyncio.create_task(reach(attempt))] = attempt
                 done, _ = await asyncio.wait(
@@ -154,9 +181,11 @@ class TcpClient:
 
     def _next_addresses(self) -> list[Address]:
         """Return all known addresses, beginning after the one that was reached last."""
+        return _rotate(list(dict.fromkeys([*self._given, *self._learned()])), self._last)
+
+    def _learned(self) -> list[Address]:
         book = self._book
-        learned = [address for peer in book.entries for address in book.addresses_of(peer)]
-        return _rotate(list(dict.fromkeys([*self._given, *learned])), self._last)
+        return [address for peer in book.entries for address in book.addresses_of(peer)]
 
 
 def _rotate(addresses: list[Address], last: Address | None) -> list[Address]:
@@ -184,6 +213,8 @@ class _Attempt:
     learn: Callable[[Mapping[str, Addresses]], None]
     on_message: Callable[[bytes], None]
     on_ended: Callable[[str], None]
+    wanted: str | None = None
+    """The only member to accept, or None for any."""
     is_refused: bool = False
     """The other end has a different cluster key, or does not know the token."""
     token_ended: str = ""
@@ -227,6 +258,8 @@ class _Attempt:
             self.learn(decode_info(frame).book)
             return
         member = self._recognize(connection, frame)
+        if self.wanted not in {None, member}:
+            raise FrameError(f"it is {member}, not {self.wanted}")
         connection.is_proved = True
         self._client_connection = ClientConnection(
             connection,
