@@ -3,6 +3,7 @@
 import asyncio
 import os
 import re
+import sys
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
@@ -30,6 +31,7 @@ from wraft.node._member.network import DEFAULT_LISTEN, Network
 from wraft.node._member.state_loader import load_state
 from wraft.node._process import log
 from wraft.node._process.member_process import OPEN_FILES, Settings, run_member
+from wraft.node._service.time_limit import keep_signal
 from wraft.transport.common.introducer_addresses import is_introducer_address
 from wraft.transport.keeper import is_keeper_address
 from wraft.transport.tcp import parse_address
@@ -172,7 +174,16 @@ def run(options: Options, **given: Any) -> ExitCode:
         metrics_address=given["metrics_address"],
     )
     raise_file_limit(OPEN_FILES)
-    return asyncio.run(run_member(settings))
+    with keep_signal(), asyncio.Runner(loop_factory=_new_event_loop) as runner:
+        return runner.run(run_member(settings))
+
+
+def _new_event_loop() -> asyncio.AbstractEventLoop:
+    if sys.platform == "win32":
+        return asyncio.new_event_loop()
+    from wraft.node._process.event_loop import EventLoop  # noqa: PLC0415 - not on Windows
+
+    return EventLoop()
 
 
 def _state_name(name: str | None, directory: Path) -> str:
