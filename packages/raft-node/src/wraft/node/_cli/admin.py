@@ -20,8 +20,8 @@ from wraft.node._cli.subcommand import (
     request_options,
     write_result,
 )
-from wraft.node._client.client import Connector
 from wraft.node._client.command_connection import call_member
+from wraft.node._client.reconnection import Connector
 from wraft.node._errors import ExitCode, RequestFailed
 from wraft.node._member.requests import ChangeMembers, GetStatus, Init, Keep, TakeSnapshot, Transfer
 from wraft.node._service.control_socket import LocalConnector

@@ -21,7 +21,8 @@ from wraft.cli.options import (
 from wraft.core import InvalidConfig, RaftError
 from wraft.core.interfaces import S_co
 from wraft.core.unstable import MAX_COUNT, check_no_token, printable
-from wraft.node._client.client import Client, Connector, connector
+from wraft.node._client.client import Client, connector
+from wraft.node._client.reconnection import Connector
 from wraft.node._errors import ExitCode, NodeError, exit_code_of, name_of_error
 from wraft.node._service.control_socket import LocalConnector
 from wraft.transport.common import InvalidInvitationError
