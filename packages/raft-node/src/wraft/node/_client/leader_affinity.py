@@ -123,4 +123,4 @@ class LeaderAffinity:
             return False
         if isinstance(reply, Welcome):
             return None if self._accepts(reply) else False
-        return reply == LeaderChanged(leader)
+        return isinstance(reply, LeaderChanged) and reply.leader == leader

@@ -16,7 +16,7 @@ class EventLoop(uvloop.Loop):
     uvloop rounds them to zero, so code that waits for the rest of a deadline would spin.
     """
 
-    def call_later(
+    def call_later(  # type: ignore[override]  # uvloop and asyncio declare it differently
         self, delay: float, callback: Callable[..., Any], *args: Any, context: Context | None = None
     ) -> Any:
         if 0 < delay < _RESOLUTION:
