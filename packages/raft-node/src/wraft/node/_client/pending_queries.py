@@ -73,6 +73,8 @@ class PendingQueries:
         self._pending: dict[int, _PendingQuery] = {}
         self._timer: asyncio.TimerHandle | None = None
         """One for all reads, because a timer for each would take a quarter of their time."""
+        self._timer_at = 0.0
+        """Not `_timer.when()`, which uvloop's handles lack if they are due immediately."""
         self.answers = 0
         """Counts the answers and pages of reads. Watches do not count: they need no leader."""
 
@@ -109,8 +111,9 @@ class PendingQueries:
             del self._pending[number]
 
     def _wake_by(self, time: float) -> None:
-        if self._timer is None or time < self._timer.when():
+        if self._timer is None or time < self._timer_at:
             self._cancel_timer()
+            self._timer_at = time
             self._timer = asyncio.get_running_loop().call_at(time, self._expire)
 
     def _cancel_timer(self) -> None:
