@@ -1,7 +1,7 @@
 """The rooms of a keeper, and the connections of their members.
 
 A room exists in memory only while a member is connected. Safety never depends on that memory,
-because each request reads the copy in its own transaction.
+because the copy is read for each request: in its transaction, or as `_heartbeats.py` describes.
 """
 
 import asyncio
@@ -10,6 +10,7 @@ import secrets
 import time
 from collections import Counter
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from functools import partial
 from math import inf
 from typing import Final, NamedTuple, Protocol, Self
@@ -32,7 +33,15 @@ from wraft.core._wire.messages import AppendEntries, FetchLog, FetchReply, Heade
 from wraft.core.errors import MalformedMessage, UnsupportedVersion
 from wraft.keeper._group_commit import SECONDS_IN_DAY, GroupCommit, Job
 from wraft.keeper._health import HealthCheck
-from wraft.keeper._stored_copy import ROW_BYTES, Limits, RejectionError, StoredCopy, Transaction
+from wraft.keeper._heartbeats import Heartbeat, Heartbeats
+from wraft.keeper._stored_copy import (
+    ROW_BYTES,
+    Limits,
+    RejectionError,
+    StoredCopy,
+    Transaction,
+    Version,
+)
 from wraft.keeper._viewers import ViewerConnection, Viewers
 from wraft.transport.keeper import frames
 from wraft.transport.keeper.frames import encode_frame
@@ -56,6 +65,8 @@ _LONGEST_CLUSTER_ID: Final = 230
 """Bytes. With more, the header of a reply could exceed its 255 bytes."""
 _LONGEST_NOOP: Final = 256
 """Bytes in a sealed no-op."""
+_LONGEST_HEARTBEAT: Final = 1024
+"""Bytes in a heartbeat that a room remembers, as no limit counts that memory."""
 _MAX_ENTRIES: Final = 4096
 """Entries per request, which blocks other rooms. Members send up to 1024 by default."""
 _REFUSAL_SECONDS: Final = 1.0
@@ -124,6 +135,19 @@ class _Room:
         self.is_closed = False
         self.term: Term | None = None
         """The copy's term after this process's last transaction."""
+        self.pending_jobs = 0
+        self.idle_leader: tuple[MemberConnection, Heartbeat] | None = None
+        """Set while the room's latest job is an idle heartbeat that has changed nothing."""
+
+    def end_idleness(self) -> None:
+        """Call this before adding a job, which must not overtake a heartbeat that waits."""
+        if self.idle_leader is None:
+            return
+        _, heartbeat = self.idle_leader
+        self.idle_leader = None
+        if heartbeat.is_waiting:
+            heartbeat.is_waiting = False
+            heartbeat.submit()
 
 
 class _Outcome(NamedTuple):
@@ -139,6 +163,10 @@ class _Outcome(NamedTuple):
     secret: bytes = b""
     available_bytes: int | None = None
     """None if it was not checked."""
+    version: Version | None = None
+    """Set if the job was an idle heartbeat, whose answer holds while the copy has this version."""
+    expires: float = 0.0
+    """When that heartbeat needs a transaction again, to check the space and record the use."""
 
 
 class KeeperServer:
@@ -167,6 +195,7 @@ class KeeperServer:
         self._loop = asyncio.get_running_loop()
         self._jobs = GroupCommit(limits)
         self._health = HealthCheck(self._jobs)
+        self._heartbeats = Heartbeats(self._jobs)
         self._rooms: dict[bytes, _Room] = {}
         self._viewers = Viewers(self._jobs, limits)
         self._statistics = Statistics()
@@ -192,6 +221,7 @@ class KeeperServer:
         if self._sweeper is not None:
             self._sweeper.cancel()
         self._health.close()
+        self._heartbeats.close()
         self._viewers.close()
         await self._jobs.close()
 
@@ -228,6 +258,11 @@ class KeeperServer:
     def on_frame(self, connection: "MemberConnection", data: str | bytes) -> None:
         if connection.is_closed:
             return
+        if connection.room is not None and connection.room.idle_leader is not None:
+            leader, heartbeat = connection.room.idle_leader
+            if leader is connection and self._heartbeats.add(heartbeat, data):
+                self._statistics.requests += 1
+                return
         try:
             self._handle(connection, data)
         except RejectionError as refusal:
@@ -261,7 +296,7 @@ class KeeperServer:
         elif room is None:
             raise _invalid("another frame before Hello")
         elif isinstance(frame, frames.Raft):
-            self._on_request(connection, room, frame)
+            self._on_request(connection, room, frame, data)
         elif isinstance(frame, frames.Relay):
             receiver = room.members.get(frame.peer)
             if receiver is not None and receiver.is_greeted:
@@ -327,7 +362,9 @@ class KeeperServer:
         room.members[hello.member] = connection
         self._add(connection, room, partial(self._greet, name))
 
-    def _on_request(self, connection: "MemberConnection", room: _Room, frame: frames.Raft) -> None:
+    def _on_request(
+        self, connection: "MemberConnection", room: _Room, frame: frames.Raft, data: bytes
+    ) -> None:
         try:
             header = decode_header(frame.payload)
             request = decode_keeper_message(frame.payload)
@@ -342,6 +379,7 @@ class KeeperServer:
             return
         size = len(frame.payload) + ROW_BYTES * _count_entries(header, request)
         keeper_id = frame.keeper_id
+        is_idle = isinstance(request, AppendEntries) and request.idle and not request.entries
 
         def work(transaction: Transaction) -> _Outcome:
             copy = transaction.find(room.name)
@@ -376,9 +414,14 @@ class KeeperServer:
                 term_before=before.term, has_changed=has_changed
             )
             interval = _SPACE_SECONDS if has_changed else _IDLE_SPACE_SECONDS
-            return _with_space(outcome, copy, room, interval)
+            outcome = _with_space(outcome, copy, room, interval)
+            if is_idle and len(answer) == 1:
+                expires = room.space_checked_at + _IDLE_SPACE_SECONDS
+                return outcome._replace(version=copy.version, expires=expires)
+            return outcome
 
-        self._add(connection, room, work, request_bytes=size)
+        heartbeat = data if is_idle and len(data) <= _LONGEST_HEARTBEAT else None
+        self._add(connection, room, work, request_bytes=size, heartbeat=heartbeat)
         self._statistics.requests += 1
 
     # --- jobs, in the thread of the database ------------------------------------------------------
@@ -424,8 +467,13 @@ class KeeperServer:
         room: _Room,
         work: Callable[[Transaction], _Outcome],
         request_bytes: int | None = None,
+        heartbeat: bytes | None = None,
     ) -> None:
-        """Run a job for a member. Its answer is `Copy`, unless the job is a request of Raft."""
+        """Run a job for a member. Its answer is `Copy`, unless the job is a request of Raft.
+
+        :param heartbeat: the frame of that request, if it is an idle heartbeat
+        """
+        room.end_idleness()
         weight = _REQUEST_BYTES + (request_bytes or 0)
         size = _JOB_BYTES + (request_bytes or 0)
         address = connection.address
@@ -437,8 +485,10 @@ class KeeperServer:
         self._pending[address] += size
         self._total_pending += size
         connection.add_pending(weight)
+        room.pending_jobs += 1
 
         def done(outcome: _Outcome | RejectionError) -> None:
+            room.pending_jobs -= 1
             self._total_pending -= size
             self._pending[address] -= size
             if not self._pending[address]:
@@ -453,10 +503,30 @@ class KeeperServer:
             elif not connection.is_closed:
                 for frame in outcome.answer:
                     connection.socket.send(frame)
+                if heartbeat and outcome.version and not room.pending_jobs:
+                    idle = Heartbeat(
+                        room=room.name,
+                        keeper=room.keeper,
+                        frame=heartbeat,
+                        reply=outcome.answer[0],
+                        version=outcome.version,
+                        expires=outcome.expires,
+                        send=connection.socket.send,
+                        submit=partial(self._submit, connection, heartbeat),
+                    )
+                    room.idle_leader = connection, idle
             if outcome.has_changed:
                 self._viewers.on_written(room.name)
 
         self._jobs.add(Job(room.name, work, done, connection.address))
+
+    def _submit(self, connection: "MemberConnection", heartbeat: bytes) -> None:
+        """Give a repeated heartbeat a job after all. If the server is busy, it is dropped."""
+        if connection.is_closed:
+            return
+        self._statistics.requests -= 1  # It was counted when it arrived.
+        with suppress(RejectionError):
+            self._handle(connection, heartbeat)
 
     def _note(self, room: _Room, outcome: _Outcome, asker: "MemberConnection | None") -> None:
         """Send `Copy` to the member that asked for it, or to all if the copy is another one."""
@@ -537,6 +607,7 @@ class KeeperServer:
         connection.is_closed = True
         if room is not None:
             del room.members[connection.member]
+            room.end_idleness()
             # As a job, because requests of this member may still wait.
             forget = room.keeper.on_disconnected
             self._jobs.add(Job(room.name, lambda _: forget(connection.member), lambda _: None))

@@ -28,7 +28,7 @@ import logging
 import secrets
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
-from typing import Final
+from typing import Final, TypeAlias
 from zlib import crc32
 
 import msgspec
@@ -75,6 +75,9 @@ _PARTS: Final = 64
 """Rows of `keeper_totals`."""
 _LARGEST_PAGE: Final = 512
 """Entries that one statement reads."""
+
+Version: TypeAlias = tuple[object, ...]
+"""The columns of a copy on which the reply to a heartbeat depends."""
 
 _encode: Final = msgspec.msgpack.Encoder().encode
 _decode_state: Final = MsgpackDecoder(KeeperState).decode
@@ -161,6 +164,15 @@ class Transaction:
     def peek(self, room: bytes) -> "StoredCopy | None":
         """Like `find`, but it does not keep the copy from expiring."""
         return self._copies.get(room)
+
+    def versions(self, rooms: Sequence[bytes]) -> dict[bytes, Version]:
+        """Return the committed `StoredCopy.version` of any rooms. They are not locked."""
+        rows = self.database.execute(
+            "SELECT room, number, proof, state, checksum FROM keeper_copies"  # noqa: S608  no values
+            f" WHERE room IN ({', '.join('?' * len(rooms))})",
+            tuple(rooms),
+        )
+        return {row[0]: tuple(row[1:]) for row in rows}
 
     def create(self, room: bytes, address: str | None = None) -> "StoredCopy":
         """Start an empty copy in a room that has none. It counts towards the share of `address`.
@@ -298,6 +310,7 @@ class StoredCopy:
         # The bytes of its log and snapshot, and those of a snapshot that is not complete.
         self.used_bytes, self.incoming_bytes, self.allowance, self.day = counts
         self._stored = (self.state, *counts)
+        self._version = (number, secret, state, checksum)
         self._transaction = transaction
         self._execute = transaction.database.execute
         self._set_limits(observes_limit=False)
@@ -319,6 +332,11 @@ class StoredCopy:
         base = max(limit, granted)
         reserve = max(base, 4 * SMALLEST_RESERVE)  # Several of the largest commands must fit.
         self._limit, self._with_reserve = base + reserve * 3 // 4, base + reserve
+
+    @property
+    def version(self) -> Version | None:
+        """What `Transaction.versions` returns for this copy. None if its state has changed."""
+        return self._version if self.state == self._stored[0] else None
 
     def available_bytes(self) -> int:
         """Return `Copy.available_bytes`. This copy's own growth does not change it."""

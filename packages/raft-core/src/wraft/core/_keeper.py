@@ -192,6 +192,10 @@ class Keeper:
         if member == self._leader:
             self._leader = None
 
+    def on_repeated_heartbeat(self, now: float) -> None:
+        """Use instead of `answer` if both the request and the storage are as in its last call."""
+        self._heard = now
+
     def _hear(self, leader: NodeId, now: float, *, idle: bool) -> None:
         self._leader = leader
         self._heard = now
