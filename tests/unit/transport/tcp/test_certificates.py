@@ -4,7 +4,8 @@ import ssl
 
 import pytest
 
-from wraft.transport.tcp._certificates import Tls, derive_tls
+from wraft.transport.tcp._certificates import derive_tls
+from wraft.transport.tcp._tls import Tls
 
 KEY, OTHER_KEY = "0" * 32, "1" * 32
 

@@ -10,8 +10,8 @@ from tests.unit.transport.tcp.clients.echo import Echo
 from tests.unit.transport.tcp.members import KEY, TIMEOUT, Member
 from wraft.transport.common.client_token import Admission, ClientToken, Verdict, Verifier, new_token
 from wraft.transport.tcp import ClientConnection
-from wraft.transport.tcp._certificates import anonymous_tls
 from wraft.transport.tcp._control_frames import CONTROL, LENGTH, PeerIdentity, Prover
+from wraft.transport.tcp._tls import anonymous_tls
 from wraft.transport.tcp.client import verifier_of
 
 TOKEN = ClientToken(new_token())

@@ -18,7 +18,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from itertools import pairwise
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
@@ -29,6 +29,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 from wraft.transport.common import cluster_name
 from wraft.transport.common.cluster_key import key_bytes
 from wraft.transport.tcp._control_frames import Prover
+from wraft.transport.tcp._tls import Tls, new_contexts
 
 _PURPOSE: Final = b"raft tcp certificate authority 1"
 _AUTHORITY: Final = "raft cluster"
@@ -38,15 +39,6 @@ _ORDER: Final = 0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC6325
 _FIRST_DAY: Final = dt.datetime(1970, 1, 1, tzinfo=dt.UTC)
 _NEVER: Final = dt.datetime(9999, 12, 31, 23, 59, 59, tzinfo=dt.UTC)
 """What RFC 5280, 4.1.2.5 prescribes for a certificate that does not expire."""
-
-
-class Tls(NamedTuple):
-    """What a new connection needs for TLS."""
-
-    server: ssl.SSLContext
-    client: ssl.SSLContext
-    fingerprint: bytes
-    """The SHA-256 of this member's certificate."""
 
 
 def derive_tls(*cluster_keys: str) -> Tls:
@@ -64,32 +56,6 @@ def derive_tls(*cluster_keys: str) -> Tls:
     chain = [_issue(_MEMBER, member_key, keys[0])]
     chain += (_issue(_AUTHORITY, new, old) for new, old in pairwise(keys))
     return _load(authorities, chain, member_key)
-
-
-def anonymous_tls() -> Tls:
-    """For a client with a token. Accepts any certificate, as the token authenticates the member."""
-    server, client = _contexts()
-    client.verify_mode = ssl.CERT_NONE
-    return Tls(server, client, hashlib.sha256(b"").digest())
-
-
-def fingerprint_of_peer(tls: ssl.SSLObject) -> bytes:
-    """Return the SHA-256 of the certificate at the other end."""
-    return hashlib.sha256(tls.getpeercert(binary_form=True) or b"").digest()
-
-
-def _contexts() -> tuple[ssl.SSLContext, ssl.SSLContext]:
-    contexts = (
-        ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER),
-        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT),
-    )
-    for context in contexts:
-        context.minimum_version = ssl.TLSVersion.TLSv1_3
-        # The authority counts, not the name: a member can have any address.
-        context.check_hostname = False
-        context.verify_mode = ssl.CERT_REQUIRED
-    contexts[0].num_tickets = 0  # Connections last long: none is resumed.
-    return contexts
 
 
 def _authority_key(cluster_key: str) -> ec.EllipticCurvePrivateKey:
@@ -148,7 +114,7 @@ def _load(
     chain: list[x509.Certificate],
     key: ec.EllipticCurvePrivateKey,
 ) -> Tls:
-    server, client = _contexts()
+    server, client = new_contexts()
     server.verify_mode = ssl.CERT_OPTIONAL  # Clients with a token have none. `Mesh` demands it.
     # The ssl module reads certificates and keys from files only, so the key is encrypted.
     password = secrets.token_hex(16)

@@ -14,8 +14,8 @@ from typing import Final, Protocol, cast
 from wraft.transport.common.framing import MAX_FRAME, FrameError
 from wraft.transport.common.peer_protocol import LOW_THRESHOLD
 from wraft.transport.common.time_share import TimeShare
-from wraft.transport.tcp._certificates import Tls, fingerprint_of_peer
 from wraft.transport.tcp._control_frames import CONTROL, LENGTH, MAX_CONTROL
+from wraft.transport.tcp._tls import Tls, fingerprint_of_peer
 
 CONNECT_TIMEOUT: Final = 10.0
 """Seconds from the start of a connection to its first message."""

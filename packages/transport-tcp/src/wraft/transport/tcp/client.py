@@ -7,7 +7,7 @@ import secrets
 from collections import deque
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
@@ -15,7 +15,6 @@ from wraft.transport.common import ConnectionSettings
 from wraft.transport.common.client_token import ClientToken, Verdict, Verifier
 from wraft.transport.common.framing import FrameError
 from wraft.transport.tcp._addresses import Address, AddressBook, Addresses, parse_addresses
-from wraft.transport.tcp._certificates import Keyring, Tls, anonymous_tls
 from wraft.transport.tcp._client_connection import ClientConnection
 from wraft.transport.tcp._connection import CONNECT_TIMEOUT, TlsConnection, explain
 from wraft.transport.tcp._control_frames import (
@@ -27,6 +26,10 @@ from wraft.transport.tcp._control_frames import (
     encode_hello,
 )
 from wraft.transport.tcp._dialer import Resolver
+from wraft.transport.tcp._tls import Tls, anonymous_tls
+
+if TYPE_CHECKING:
+    from wraft.transport.tcp._certificates import Keyring
 
 _HEAD_START: Final = 1.0
 """Seconds that an address has to answer before the next one is tried, too."""
@@ -75,7 +78,9 @@ class TcpClient:
             self._prover = credential
             self._tls = anonymous_tls()
         else:
-            self._prover = Keyring(credential)
+            from wraft.transport.tcp import _certificates  # noqa: PLC0415  slow to import
+
+            self._prover = _certificates.Keyring(credential)
             self._tls = self._prover.tls
         self._settings = settings or ConnectionSettings()
         self._id = secrets.token_hex(8)
