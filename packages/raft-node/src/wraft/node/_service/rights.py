@@ -3,12 +3,15 @@
 The rules are in docs/reference/security.md. Anything without a rule is denied.
 """
 
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from msgspec import Struct
 
-from wraft.core.unstable import ClientPort, Count, SessionCommands
+from wraft.core.unstable import Count, SessionCommands
 from wraft.node._errors import PermissionDenied
+
+if TYPE_CHECKING:  # Clients import this module, too.
+    from wraft.core.unstable import ClientPort
 
 
 class Rights(Struct, frozen=True):
@@ -48,7 +51,7 @@ class Caller(Struct, frozen=True):
         if not self.rights.propose:
             raise PermissionDenied("this token may not change the State: it needs --propose")
 
-    def check_batch(self, port: ClientPort, request: Count, batch: SessionCommands) -> None:
+    def check_batch(self, port: "ClientPort", request: Count, batch: SessionCommands) -> None:
         """Check a batch that a token has sent."""
         if batch.client != port.name or batch.sender or batch.is_owner or batch.first != request:
             raise PermissionDenied("this token may propose only in its own session")

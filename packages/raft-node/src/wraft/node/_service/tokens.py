@@ -10,7 +10,7 @@ from contextlib import suppress
 from math import inf
 from random import SystemRandom
 from time import monotonic
-from typing import Any, Final
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 from msgspec.structs import replace
@@ -18,7 +18,6 @@ from msgspec.structs import replace
 from wraft.core import (
     InvalidConfig,
     MsgpackDecoder,
-    Node,
     OperationRefused,
     OutcomeUnknown,
     RaftError,
@@ -26,6 +25,9 @@ from wraft.core import (
 from wraft.core.unstable import TOKEN_PREFIX, check_number, check_type
 from wraft.node._service.rights import Rights
 from wraft.transport.common.client_token import Admission, ClientToken, Verdict, Verifier, new_token
+
+if TYPE_CHECKING:  # `wraft status` imports this module, too.
+    from wraft.core import Node
 
 _TIMEOUT: Final = 30.0
 """The default timeout of a change of the tokens, in seconds."""
@@ -93,7 +95,7 @@ class Tokens:
     `timeout` is in seconds, and `by` identifies the requester in the log.
     """
 
-    def __init__(self, node: Node[Any]) -> None:
+    def __init__(self, node: "Node[Any]") -> None:
         self._node = node
         self._creating = asyncio.Lock()
         self._index = -1
