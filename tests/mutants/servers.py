@@ -121,7 +121,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "context.sender takes a token for the member",
         "test_a_state_of_ones_own_needs_propose_and_knows_the_token",
-        "node/_member/requests.py",
+        "node/_member/state_requests.py",
         "client = caller.id or None",
         "client = None",
     ),
@@ -135,7 +135,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "an admin may send a request without a rule",
         "test_what_has_no_rule_is_refused",
-        "node/_member/requests.py",
+        "node/_member/request.py",
         "for_admins: ClassVar[bool] = False",
         "for_admins: ClassVar[bool] = True",
     ),

@@ -15,7 +15,7 @@ from wraft.node._cli.subcommand import (
     write_json,
 )
 from wraft.node._client.command_connection import call_member
-from wraft.node._member.requests import GetState, Propose, RunQuery
+from wraft.node._member.state_requests import GetState, Propose, RunQuery
 from wraft.transport.common import JsonDecoder
 
 

@@ -7,7 +7,7 @@ from typing import Any, Final, Self, TypeVar
 from wraft.core import MsgpackDecoder
 from wraft.node._client.client import Connector
 from wraft.node._errors import DataDirectoryRefused, ExitCode, RequestFailed
-from wraft.node._member.requests import Request
+from wraft.node._member.request import Request
 from wraft.node._service.control_socket import MAX_REQUEST_BYTES, NotRunning
 from wraft.node._service.messages import (
     Answered,

@@ -9,21 +9,11 @@ import asyncio
 import logging
 import os
 import time
-from collections.abc import Awaitable
-from contextlib import suppress
 from functools import reduce
 from operator import or_
-from pathlib import Path
 from typing import (
-    TYPE_CHECKING,
-    Annotated,
     Any,
-    ClassVar,
     Final,
-    Generic,
-    Protocol,
-    TypeVar,
-    get_args,
 )
 
 import msgspec
@@ -33,209 +23,50 @@ from wraft.core import (
     NodeId,
     OperationRefused,
     OutcomeUnknown,
-    RaftError,
     Status,
     Stopped,
-    Transport,
 )
-from wraft.core.errors import StateFailed
 from wraft.core.unstable import (
-    CommandDecoder,
     Count,
-    SchemaMismatch,
     describe_fault_tolerance,
     printable,
 )
 from wraft.node._data_directory import BackupFile, journal_bytes
-from wraft.node._errors import ExitCode, NodeError, PermissionDenied, RequestFailed
+from wraft.node._errors import ExitCode, NodeError, RequestFailed
 from wraft.node._member.network import for_operator
+from wraft.node._member.request import AnyMember, Request, Seconds
+from wraft.node._member.state_requests import GetState, Propose, RunQuery
 from wraft.node._service.rights import Caller, Rights
-from wraft.node._service.tokens import TokenInfo, Tokens
-from wraft.transport.common import JsonDecoder, PeerStats
-from wraft.transport.keeper import KeeperInfo, KeeperTransport, OtherCopy
-from wraft.transport.webrtc import IntroducerStatus, MeshTransport
+from wraft.node._service.tokens import TokenInfo
+from wraft.transport.common import PeerStats
+from wraft.transport.keeper import KeeperInfo, OtherCopy
+from wraft.transport.webrtc import IntroducerStatus
 
-if TYPE_CHECKING:
-    from wraft.core import Node
-    from wraft.node._service.client_server import ClientServer
-
-Result = TypeVar("Result")
-Seconds = Annotated[float, msgspec.Meta(ge=0)]
-"""Infinity is allowed, NaN is not."""
+__all__ = [
+    "AnyMember",
+    "AnyRequest",
+    "ChangeMembers",
+    "CreateToken",
+    "GetState",
+    "GetStatus",
+    "Init",
+    "Keep",
+    "ListTokens",
+    "Propose",
+    "Report",
+    "Request",
+    "RevokeToken",
+    "RunQuery",
+    "TakeBackup",
+    "TakeSnapshot",
+    "Transfer",
+    "decode_request",
+    "handle_request",
+]
 
 _POLL_INTERVAL: Final = 0.01
 
 _log = logging.getLogger("wraft.node")
-
-
-class AnyMember(Protocol):
-    """What requests use of a `Member`. A client imports this module, but not the member's code."""
-
-    node: Node[Any]
-    client_server: ClientServer
-    tokens: Tokens
-    transport: Transport
-    command_type: Any
-    state_reference: str
-    data_directory: Path | None
-    started: float
-    is_embedded: bool
-
-    @property
-    def introducer_transport(self) -> MeshTransport | None: ...
-    @property
-    def keeper_transport(self) -> KeeperTransport | None: ...
-    def peer_stats(self) -> dict[NodeId, PeerStats]: ...
-    def init(self, *, alone: bool, by: str, timeout: float) -> Awaitable[str]: ...
-
-
-class Request(msgspec.Struct, Generic[Result], frozen=True, tag=True):
-    """The base of all requests. Unless a subclass says otherwise, tokens may not send it."""
-
-    for_admins: ClassVar[bool] = False
-    """Whether a token with `Rights.admin` may send it."""
-    for_programs: ClassVar[bool] = False
-    """Whether a `Member` embedded in a program accepts it. `wraft run` accepts all requests."""
-    is_read_only: ClassVar[bool] = False
-    """It changes nothing, so its outcome is never unknown."""
-
-    @classmethod
-    def result_type(cls) -> Any:
-        """Return the `Result` of this subclass."""
-        (base,) = vars(cls)["__orig_bases__"]
-        return get_args(base)[0]
-
-    def authorize(self, caller: Caller, /) -> None:
-        """Check that a client may make this request.
-
-        :raises PermissionDenied: the caller's token does not allow this request
-        """
-        name = type(self).__name__
-        if not self.for_admins:
-            raise PermissionDenied(
-                f"{name} cannot be requested with a token: pass --key-file or --data"
-            )
-        if not caller.rights.admin:
-            raise PermissionDenied(f"this token may not request {name}: it needs --admin")
-
-    async def run(self, member: AnyMember, caller: Caller, /) -> Result:
-        """Execute the request and return its result."""
-        raise NotImplementedError
-
-
-# --- the state ------------------------------------------------------------------------------------
-
-
-class Propose(Request[bytes], frozen=True):
-    """Replicates a command. Returns what the state's `apply` returned, as JSON."""
-
-    command: bytes
-    """JSON that msgspec can convert to the command type of the state."""
-    timeout: Seconds
-
-    def authorize(self, caller: Caller) -> None:
-        caller.check_propose()
-
-    async def run(self, member: AnyMember, caller: Caller) -> bytes:
-        node = member.node
-        command = self._decode(member)
-        # The State must not mistake a token's command for one of this member's own.
-        client = caller.id or None
-        (result,) = await node.propose_many([command], timeout=self.timeout, client=client)
-        if isinstance(result, RaftError):
-            raise result
-        try:
-            return msgspec.json.encode(result)
-        except (TypeError, ValueError) as error:
-            raise OutcomeUnknown(
-                f"the command was applied, but its result cannot be converted to JSON: {error}"
-            ) from error
-
-    def _decode(self, member: AnyMember) -> Any:
-        try:
-            return _decode_json(member.command_type, self.command)
-        except msgspec.MsgspecError as error:
-            raise NodeError(f"not a command of {member.state_reference}: {error}") from error
-
-
-def _decode_json(kind: Any, data: bytes) -> Any:
-    """Like decoding, but a misspelt field is an error at any depth."""
-    value = JsonDecoder(kind).decode(data)
-    try:
-        CommandDecoder[Any](kind).check(JsonDecoder(Any).decode(data))
-    except SchemaMismatch as error:
-        raise SchemaMismatch(str(error).partition(", which is stored")[0]) from None
-    return value
-
-
-class RunQuery(Request[bytes], frozen=True):
-    """Runs a `@query` after a linearizable read. Returns its result as JSON."""
-
-    is_read_only = True
-
-    name: str
-    arguments: bytes
-    """A JSON object."""
-    timeout: Seconds
-
-    def authorize(self, caller: Caller) -> None:
-        caller.check_read()
-
-    async def run(self, member: AnyMember, _caller: Caller) -> bytes:
-        queries = member.client_server.queries
-        assert queries is not None  # noqa: S101 - a member with a node has started its server
-        if (method := queries.codec.queries.get(self.name)) is None:
-            names = ", ".join(queries.codec.queries) or "none"
-            raise NodeError(f"{member.state_reference} has no query {self.name}, but: {names}")
-        kind = method.call_type
-        sent = self.arguments
-        try:
-            query = queries.limit(self.name, lambda: _decode_json(kind, sent), sent)
-        except msgspec.MsgspecError as error:
-            raise NodeError(f"these are not the arguments of {self.name}: {error}") from error
-        data = await queries.read(query, self.timeout)
-        return queries.limit(self.name, lambda: msgspec.json.encode(method.decode_result(data)))
-
-
-class GetState(Request[bytes], frozen=True):
-    """Returns the replicated state as JSON."""
-
-    is_read_only = True
-
-    timeout: Seconds
-    local: bool = False
-    """Read this member's replica, which may be stale. Otherwise the read is linearizable."""
-
-    def authorize(self, caller: Caller) -> None:
-        caller.check_read()
-
-    async def run(self, member: AnyMember, caller: Caller) -> bytes:
-        if not self.local:  # A callback of `read` would run outside of the caller's `Budget`.
-            await member.node.admin.confirm_leader(timeout=self.timeout)
-        if caller.id and not _is_cheap_as_json(member.node.state):
-            raise NodeError(
-                f"a token gets only a state that is plain JSON of up to {_MAX_STATE_JSON >> 20} "
-                "MiB: use a @query, or run this on the member's machine with --data"
-            )
-        try:
-            return member.node.admin.export_json()
-        except StateFailed as error:
-            raise NodeError(str(error)) from error
-
-
-_MAX_STATE_JSON: Final = 64 * 2**20
-"""Nothing interrupts encoding it, and a writer can make it 25 times as large as its quota."""
-
-
-def _is_cheap_as_json(state: object) -> bool:
-    """A state that msgspec cannot encode, as with tuples as keys, is converted in Python."""
-    errors = BufferError, TypeError, ValueError, OverflowError, RecursionError
-    for size in _MAX_STATE_JSON >> 6, _MAX_STATE_JSON:
-        buffer = bytearray(size)
-        with suppress(*errors), memoryview(buffer):  # Now it cannot grow.
-            msgspec.json.Encoder().encode_into(state, buffer)
-            return True
-    return False
 
 
 # --- diagnosis ------------------------------------------------------------------------------------
@@ -306,7 +137,7 @@ class ChangeMembers(Request[int], frozen=True):
     timeout: Seconds
     add: tuple[NodeId, ...] = ()
     remove: tuple[NodeId, ...] = ()
-    replace: dict[NodeId, NodeId] = {}
+    replace: dict[NodeId, NodeId] = msgspec.field(default_factory=dict)
     demote: tuple[NodeId, ...] = ()
     target_size: Count | None = None
 
