@@ -47,21 +47,21 @@ if TYPE_CHECKING:
     from wraft.core._wire.decoding import MsgpackDecoder
     from wraft.core.status import Status
 else:
-    _LAZY_MODULES = (
-        "_wire.decoding",
-        "_admin",
-        "_node",
-        "status",
-        "_viewer",
-        "_state_checks",
-    )
+    _LAZY = {
+        "Admin": "_admin",
+        "BlockingNode": "_node",
+        "Environment": "_node",
+        "MsgpackDecoder": "_wire.decoding",
+        "Node": "_node",
+        "StateChecks": "_state_checks",
+        "Status": "status",
+        "Viewer": "_viewer",
+    }
 
     def __getattr__(name: str) -> object:
         """Import lazily, so that a client such as `wraft get` does not load the algorithm."""
-        if name in __all__:
-            for module in _LAZY_MODULES:
-                if found := getattr(import_module(f"{__name__}.{module}"), name, None):
-                    return found
+        if name in _LAZY:
+            return getattr(import_module(f"{__name__}.{_LAZY[name]}"), name)
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
 
     def __dir__() -> list[str]:

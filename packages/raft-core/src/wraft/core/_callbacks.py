@@ -3,8 +3,6 @@
 import asyncio
 from typing import TypeVar
 
-import anyio
-
 T = TypeVar("T")
 
 
@@ -16,6 +14,8 @@ def resolve(future: asyncio.Future[T], result: T) -> None:
 
 async def finish(task: asyncio.Future[None]) -> None:
     """Wait for the task, deferring any anyio or asyncio cancellation until it is done."""
+    import anyio  # noqa: PLC0415  a client needs only `resolve`, and must start quickly
+
     cancelled: asyncio.CancelledError | None = None
     with anyio.CancelScope(shield=True):
         while not task.done():

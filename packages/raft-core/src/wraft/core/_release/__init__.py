@@ -12,10 +12,24 @@
 `_consensus.extensions.releases` chooses.
 """
 
+from typing import TYPE_CHECKING
+
 from wraft.core._release.catalog import releases_of, stored_version
 from wraft.core._release.conversion import DROPPED, Converter
-from wraft.core._release.rules import check_state
 from wraft.core._release.runtime import Runtime, runtime_of
+
+if TYPE_CHECKING:
+    from wraft.core._release.rules import check_state
+else:
+
+    def __getattr__(name: str) -> object:
+        """Import lazily, because a client checks no State."""
+        if name == "check_state":
+            from wraft.core._release.rules import check_state  # noqa: PLC0415  see above
+
+            return check_state
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+
 
 __all__ = [
     "DROPPED",

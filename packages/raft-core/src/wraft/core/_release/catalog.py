@@ -15,7 +15,8 @@ import shlex
 import sys
 from collections.abc import Callable, Mapping
 from contextlib import suppress
-from functools import cache
+from functools import cache, cached_property
+from hashlib import sha256
 from importlib import import_module
 from importlib.util import module_from_spec, spec_from_file_location
 from operator import attrgetter
@@ -36,6 +37,9 @@ HEADER: Final = """\
 # isort: skip_file
 # mypy: ignore-errors
 """
+
+_DECLARED: Final[dict[str, tuple[str, str]]] = {}
+"""See `declare_fingerprint`."""
 
 
 class Copy:
@@ -80,9 +84,8 @@ class Releases:
         self._converts_data = hasattr(kind, "migrate")
         self.converts_commands = hasattr(kind, "migrate_command")
         self.copies: dict[Release, Copy] = {}
-        self.code: Code | None = None
-        """The running code, if it has source."""
-        sources = None if original_module(kind.__module__) else sources_of(kind)
+        self._kind = kind
+        sources = self._sources = None if original_module(kind.__module__) else sources_of(kind)
         if sources:
             copies = copies_in(sources.folder / RELEASES, sources.home)
             self.copies = {
@@ -90,13 +93,14 @@ class Releases:
             }
             if self.copies:
                 sources.known.update(_modules_in(self.copies[next(reversed(self.copies))]))
-            self.code = extract(sources, kind.__qualname__)
-        if self.code is not None:
+        fingerprint = self._declared_fingerprint()
+        if fingerprint is None and self.code is not None:
             _import_deferred(self.code)
+            fingerprint = self.code.fingerprint()
         self.all = tuple(self.copies)
         """The saved releases, oldest first."""
         self.next_number = self.all[-1].number + 1 if self.all else 1
-        self.own = self._identify()
+        self.own = self._identify(fingerprint)
         """The saved release that matches the running code, or the one that it would become."""
         self.number = self.own.number if self.own else self.next_number
         self.usable: tuple[Release, ...] = (self.own,) if self.own else ()
@@ -106,6 +110,11 @@ class Releases:
                 *(candidate for candidate in self.all if candidate.number < self.number),
                 *self.usable,
             )
+
+    @cached_property
+    def code(self) -> Code | None:
+        """The running code, if it has source."""
+        return extract(self._sources, self._kind.__qualname__) if self._sources else None
 
     @property
     def is_released(self) -> bool:
@@ -254,10 +263,18 @@ class Releases:
         files = {**self.code.files, "__init__.py": manifest}
         return {name: HEADER + text for name, text in files.items()}
 
-    def _identify(self) -> Release | None:
-        if self.code is None:
+    def _declared_fingerprint(self) -> str | None:
+        sources = self._sources
+        state = f"{self._kind.__module__}:{self._kind.__qualname__}"
+        if state not in _DECLARED or not sources:
+            return None
+        digest, fingerprint = _DECLARED[state]
+        file = sources.file_of(sources.module)
+        return fingerprint if file and sha256(sources.read(file)).hexdigest() == digest else None
+
+    def _identify(self, found: str | None) -> Release | None:
+        if found is None:
             return self.all[-1] if self.all else None
-        found = self.code.fingerprint()
         same = [
             candidate
             for candidate in self.all
@@ -275,6 +292,16 @@ class Releases:
 
 releases_of: Final[Callable[[type], Releases]] = cache(Releases)
 """Returns the cached `Releases` of a State class."""
+
+
+def declare_fingerprint(state: str, *, source_sha256: str, fingerprint: str) -> None:
+    """Skip the analysis of a State's code, which is slow, as long as its file has this hash.
+
+    Only for a State that uses no other module of its author. A test must verify both values.
+
+    :param state: "module:Class"
+    """
+    _DECLARED[state] = source_sha256, fingerprint
 
 
 def app_name_of_class(kind: type) -> str:

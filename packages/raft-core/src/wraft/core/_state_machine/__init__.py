@@ -8,16 +8,9 @@ matter only with timers (`timeline`), at the `quota`, or during an update (`swit
 Nothing here knows the algorithm.
 """
 
-from wraft.core._state_machine.evidence import (
-    Author,
-    Evidence,
-    Mark,
-    decode_mark,
-    encode_mark,
-    last_digest_mark,
-)
-from wraft.core._state_machine.observers import ENTRY_INDEX, PROGRESS_COUNT, Observers
-from wraft.core._state_machine.quota import Quota
+from importlib import import_module
+from typing import TYPE_CHECKING
+
 from wraft.core._state_machine.sessions import (
     COMMAND_OVERHEAD,
     MAX_RESULT_BYTES,
@@ -28,8 +21,30 @@ from wraft.core._state_machine.sessions import (
     encode_session_commands,
     encode_timer_entry,
 )
-from wraft.core._state_machine.state_machine import StateMachine, has_evidence
-from wraft.core._state_machine.timeline import TIMER_INTERVAL, Contents, Timeline, Timer
+
+if TYPE_CHECKING:
+    from wraft.core._state_machine.evidence import (
+        Author,
+        Evidence,
+        Mark,
+        decode_mark,
+        encode_mark,
+        last_digest_mark,
+    )
+    from wraft.core._state_machine.observers import ENTRY_INDEX, PROGRESS_COUNT, Observers
+    from wraft.core._state_machine.quota import Quota
+    from wraft.core._state_machine.state_machine import StateMachine, has_evidence
+    from wraft.core._state_machine.timeline import TIMER_INTERVAL, Contents, Timeline, Timer
+else:
+
+    def __getattr__(name: str) -> object:
+        """Import lazily, because a client needs only `sessions`."""
+        if name in __all__:
+            for module in "evidence", "observers", "timeline", "quota", "state_machine":
+                if name in (names := vars(import_module(f"{__name__}.{module}"))):
+                    return names[name]
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+
 
 __all__ = [
     "COMMAND_OVERHEAD",

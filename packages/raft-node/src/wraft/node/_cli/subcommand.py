@@ -20,7 +20,7 @@ from wraft.cli.options import (
 )
 from wraft.core import InvalidConfig, RaftError
 from wraft.core.interfaces import S_co
-from wraft.core.unstable import MAX_COUNT, check_no_token, printable
+from wraft.core.unstable import MAX_COUNT, check_no_token, declare_fingerprint, printable
 from wraft.node._client.client import Client, Connector, connector
 from wraft.node._errors import ExitCode, NodeError, exit_code_of, name_of_error
 from wraft.node._service.control_socket import LocalConnector
@@ -45,6 +45,13 @@ DATA_VARIABLE: Final = "WRAFT_DATA"
 SERVER_VARIABLE: Final = "WRAFT_SERVER"
 REQUEST_TIMEOUT: Final = 10.0
 """The default `--timeout`, in seconds."""
+
+# Computing it would add a third to the time of `wraft get`.
+declare_fingerprint(
+    "wraft.coordination._state:Coordination",
+    source_sha256="83b4deefae3c7ec96057ce88d811da3cbd86b018d932c4557366d1131c456598",
+    fingerprint="3e31b3af8203d6ff",
+)
 
 
 class InvalidArgument(NodeError):

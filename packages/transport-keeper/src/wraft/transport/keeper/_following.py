@@ -11,12 +11,11 @@ import logging
 from collections.abc import Callable, Sequence
 from itertools import takewhile
 from random import SystemRandom
-from typing import Any, Final
+from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import urlsplit
 
 import msgspec
 
-from wraft.core import Viewer
 from wraft.core._consensus import log
 from wraft.core._consensus.log import IncomingSnapshot
 from wraft.core._consensus.quorum import is_quorum
@@ -30,6 +29,9 @@ from wraft.transport.keeper import frames
 from wraft.transport.keeper._connection import Token, check_addresses, get_token, room_url
 from wraft.transport.keeper._platform import Platform, Socket, Unsupported
 from wraft.transport.keeper._sealing import Forged, LogKey, open_reply
+
+if TYPE_CHECKING:  # `wraft status` imports this module, and must start quickly.
+    from wraft.core import Viewer
 
 _FIRST_DELAY: Final = 0.25
 _LONGEST_DELAY: Final = 10.0
@@ -56,7 +58,7 @@ class SourceStatus(msgspec.Struct, frozen=True, kw_only=True):
 
 
 async def follow(
-    viewer: Viewer[Any],
+    viewer: "Viewer[Any]",
     view_key: ViewKey,
     urls: Sequence[str],
     platform: Platform,
@@ -105,7 +107,7 @@ class _Keeper(msgspec.Struct):
 class _Follower:
     def __init__(
         self,
-        viewer: Viewer[Any],
+        viewer: "Viewer[Any]",
         view_key: ViewKey,
         urls: Sequence[str],
         platform: Platform,

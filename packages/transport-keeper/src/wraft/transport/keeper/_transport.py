@@ -5,10 +5,9 @@ import time
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager
 from functools import partial
-from typing import ClassVar, Final
+from typing import TYPE_CHECKING, ClassVar, Final
 
 from wraft.core import (
-    Admin,
     NoLeader,
     OperationRefused,
     OutcomeUnknown,
@@ -46,6 +45,9 @@ from wraft.transport.keeper._connection import (
 from wraft.transport.keeper._platform import Platform
 from wraft.transport.keeper._relay import Relay
 from wraft.transport.keeper.frames import MAX_FRAME_BYTES, Raft
+
+if TYPE_CHECKING:  # `wraft status` imports this module, and must start quickly.
+    from wraft.core import Admin
 
 _MAX_PAYLOAD: Final = MAX_FRAME_BYTES * 3 // 4
 """Leaves room for encryption, which adds to each entry."""
@@ -271,7 +273,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
 
     async def keep(
         self,
-        admin: Admin,
+        admin: "Admin",
         *,
         replace: bool = False,
         by: str = "",
