@@ -29,6 +29,7 @@ from wraft.core.errors import StateFailed
 from wraft.node import ALL_RIGHTS, Client, PermissionDenied, Rights
 from wraft.node._errors import ExitCode
 from wraft.node._member import requests as r
+from wraft.node._member import state_requests
 from wraft.node._service import messages as m
 from wraft.node._service.client_server import ClientServer
 from wraft.node._service.rights import Caller
@@ -273,7 +274,7 @@ def test_commands_that_omit_defaults_are_not_searched_for_unknown_fields(
 async def test_a_token_cannot_ask_for_a_state_that_is_huge_as_json(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(r, "_MAX_STATE_JSON", 2**16)
+    monkeypatch.setattr(state_requests, "_MAX_STATE_JSON", 2**16)
     async with member(Store()) as node:
         reader, request = Attacker(node, Rights(read=True)), m.encode(r.GetState(60))
         assert isinstance(await reader.exchange(m.Call(1, request)), m.Answered)
