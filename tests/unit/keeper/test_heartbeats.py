@@ -8,13 +8,15 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 from websockets.exceptions import ConnectionClosed
+from websockets.frames import Frame, Opcode
 
 from tests.unit.keeper.running import close_code, keeper
-from tools.harness.keeper_client import KeeperClient
+from tools.harness.keeper_client import HEADER, KeeperClient
+from wraft.core._wire.codec import encode_message
 from wraft.core._wire.messages import AppendEntries, AppendReply, RequestVote, VoteReply
 from wraft.keeper import DatabaseError, _heartbeats, _server
 from wraft.keeper._stored_copy import StoredCopy, Transaction
-from wraft.transport.keeper.frames import Copy, Create, Delete, Rejection
+from wraft.transport.keeper.frames import Copy, Create, Delete, Raft, Rejection, encode_frame
 
 pytestmark = pytest.mark.real_clock
 
@@ -127,6 +129,21 @@ async def test_a_read_or_a_write_neither_waits_for_a_batch_nor_overtakes_it(
         for request in read, ann.next_entries([b"tea"]):
             await ann.post(request)
         assert [(await ann.reply(AppendReply)).match_index for _ in range(2)] == [1, 2]
+
+
+async def test_a_whole_message_does_not_overtake_a_fragmented_one(tmp_path: Path) -> None:
+    async with keeper(tmp_path) as server, idle_leader(server.port) as ann:
+        first, second = (
+            encode_frame(Raft(ann.keeper_id, encode_message(read, HEADER)))
+            for read in (replace(HEARTBEAT, read_round=number) for number in (1, 2))
+        )
+        parts = [
+            Frame(Opcode.BINARY, first[:5], fin=False),
+            Frame(Opcode.CONT, first[5:]),
+            Frame(Opcode.BINARY, second),
+        ]
+        ann.socket.transport.write(b"".join(part.serialize(mask=True) for part in parts))
+        assert [(await ann.reply(AppendReply)).read_round for _ in range(2)] == [1, 2]
 
 
 async def test_a_repeated_heartbeat_shows_that_the_leader_is_alive(

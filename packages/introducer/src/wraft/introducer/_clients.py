@@ -20,9 +20,9 @@ from typing import TYPE_CHECKING, Any, Final, cast
 from msgspec.structs import replace
 from websockets.asyncio.server import Server, ServerConnection, serve
 from websockets.exceptions import ConnectionClosed
-from websockets.frames import Frame, Opcode
+from websockets.frames import DATA_OPCODES, Frame, Opcode
 from websockets.http11 import Request, Response
-from websockets.protocol import State
+from websockets.protocol import Event, State
 from websockets.server import ServerProtocol
 
 from wraft.introducer._buffers import Buffer, Buffers
@@ -212,6 +212,8 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
         """Set when a download can continue."""
         self._label = ""
         self._messages = 0
+        self._received = 0
+        """Complete messages. Those beyond `_messages` wait in the library's queue."""
 
     @property
     def peer(self) -> str:
@@ -261,10 +263,8 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
             with contextlib.suppress(ConnectionClosed):
                 while True:  # A loop variable would keep each message until the next one.
                     self._on_message(connection, await self.recv())
-        except Exception:
-            logger.exception("failed %s", self._label)
-            connection.close(INTERNAL_ERROR)
-            self.flush()
+        except Exception as error:  # noqa: BLE001  it is logged
+            self._fail(connection, error)
         finally:
             del clients.open[connection]
             if self._keeper_socket is not None:
@@ -280,6 +280,27 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
             _now() - started,
         )
         await self.wait_closed()  # Otherwise the library closes it, with code 1000.
+
+    def process_event(self, event: Event) -> None:
+        """Pass a keeper's message on directly. Waking `run` would add a third to a heartbeat."""
+        if not (isinstance(event, Frame) and event.fin and event.opcode in DATA_OPCODES):
+            super().process_event(event)
+            return
+        is_next = self._received == self._messages
+        self._received += 1
+        connection = self._connection
+        if is_next and connection and self._keeper_socket and event.opcode is Opcode.BINARY:
+            try:
+                self._on_message(connection, bytes(event.data))
+            except Exception as error:  # noqa: BLE001  it is logged
+                self._fail(connection, error)
+        else:
+            super().process_event(event)
+
+    def _fail(self, connection: ClientSocket, error: Exception) -> None:
+        logger.error("failed %s", self._label, exc_info=error)
+        connection.close(INTERNAL_ERROR)
+        self.flush()
 
     def flush(self) -> None:
         """Send queued frames as fast as the client reads them, and then close if requested."""
