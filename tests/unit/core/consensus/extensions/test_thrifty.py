@@ -17,10 +17,10 @@ from tests.unit.core.thrifty import (
 )
 from wraft.core import Config, NodeId
 from wraft.core._consensus.configuration import Configuration
-from wraft.core._consensus.effects import Output, Proposed, ReadRequested, Unreachable
+from wraft.core._consensus.effects import Output, Proposed, ReadRequested, Received, Unreachable
 from wraft.core._consensus.extension_state import ResponseTime
 from wraft.core._consensus.extensions.thrifty import TOLERANCE
-from wraft.core._wire.messages import AppendReply
+from wraft.core._wire.messages import AppendReply, Forward, ForwardedProposal
 
 # --- entries ------------------------------------------------------------------------------------
 
@@ -83,6 +83,61 @@ def test_a_member_is_replaced_only_by_a_much_faster_one(factor: float, quorum: s
         acknowledge(member, "c")
         member.step(after=DELAY)
     assert fast_quorum(member) == quorum
+
+
+def write(member: Member, *, proposers: str = "", **moments: float) -> None:
+    """Send a write to all with a heartbeat. Each member stores it so many moments later."""
+    member.slow = True
+    index = member.raft.log.last_index + 1
+    member.now = leadership_of(member.raft).heartbeat_deadline
+    forward = Forward((ForwardedProposal(index, b"x"),))
+    member.step(*[Received(peer, forward) for peer in proposers] or [Proposed(index, b"x")])
+    start = member.now
+    for voter in sorted(moments, key=moments.__getitem__):
+        member.now = start + moments[voter] * MOMENT
+        if voter == "a":
+            member.persist()
+        else:
+            acknowledge(member, voter)
+
+
+@pytest.mark.parametrize("own_time", [0.5, 1, 1.5])
+def test_the_leader_is_left_out_only_while_its_storage_is_slow(own_time: float) -> None:
+    member = leader()
+    for _ in range(30):
+        write(member, a=4, b=1, c=1)
+    assert fast_quorum(member) == "bc"
+    for _ in range(30):
+        write(member, a=own_time, b=1, c=1)
+    assert fast_quorum(member) == "ab"
+
+
+def test_a_leader_whose_storage_stalls_is_left_out_with_the_next_batch() -> None:
+    member = leader()
+    write(member, b=1, c=1)
+    propose(member, durable=False)
+    acknowledge(member, "b")
+    member.step(after=DELAY)
+    assert fast_quorum(member) == "bc"
+
+
+@pytest.mark.parametrize("own_time, quorum", [(1.5, "ac"), (4, "ab")])
+def test_a_follower_that_proposes_is_chosen_unless_it_is_slow(own_time: float, quorum: str) -> None:
+    member = leader()
+    for _ in range(30):
+        write(member, a=1, b=1, c=own_time)
+    assert fast_quorum(member) == "ab"
+    write(member, proposers="c", a=1, b=1, c=own_time)
+    assert fast_quorum(member) == quorum
+    write(member, a=1, b=1, c=own_time)
+    assert fast_quorum(member) == quorum
+
+
+def test_two_followers_that_propose_do_not_displace_each_other_or_the_leader() -> None:
+    member = leader()
+    for _ in range(10):
+        write(member, proposers="bc", a=1.5, b=1.2, c=1)
+        assert fast_quorum(member) == "ab"
 
 
 def test_a_member_slower_than_the_heartbeat_interval_is_never_chosen() -> None:

@@ -196,6 +196,8 @@ class FastQuorum(Struct):
     """The quorum without this leader."""
     others: frozenset[NodeId] = frozenset()
     """The peers from which new entries are held back."""
+    proposers: set[NodeId] = set()
+    """The peers that have forwarded proposals since the quorum was last chosen."""
     configuration: Configuration | None = None
     response_times: defaultdict[NodeId, ResponseTime] = field(
         default_factory=lambda: defaultdict(ResponseTime)

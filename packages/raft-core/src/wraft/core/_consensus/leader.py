@@ -188,6 +188,8 @@ def on_forward(raft: RaftState, sender: NodeId, message: Forward) -> None:
     leadership = raft.leadership
     if leadership is not None:
         on_proposals(raft, leadership, sender, message.proposals)
+        if leadership.fast_quorum is not None:
+            leadership.fast_quorum.proposers.add(sender)
     else:
         raft.answer(
             sender, [Answer(proposal.request, NOT_LEADER) for proposal in message.proposals]

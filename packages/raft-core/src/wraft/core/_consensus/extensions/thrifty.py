@@ -6,10 +6,12 @@ delays messages, so it cannot affect safety. `Config.thrifty_delay` enables it.
 
 How the quorum is chosen:
 
-- It is the fastest majority of the voters, or of both halves of a joint configuration. The leader
-  is ranked by the latency of its own writes, so it is left out if its storage is slow.
-- Another quorum replaces it only if it is more than twice as fast, so that jitter does not change
-  it. The leader checks this with each batch.
+- It is a majority of the voters, or of both halves of a joint configuration, that takes at most
+  twice as long as the fastest one. The leader chooses it anew with each batch.
+- Within that limit, the leader comes first, because it stores every entry anyway. Next are the
+  voters that have proposed since the last batch, which handle those writes anyway, and then the
+  current members, so that jitter does not change the quorum.
+- The leader's time is the latency of its own writes, so it is left out while its storage is slow.
 - A member that takes as long as the heartbeat interval, or has been silent for two, is never
   included. An overdue reply counts with the time elapsed so far.
 
@@ -25,16 +27,18 @@ accept new entries (its window is full, it is being probed, or it needs a snapsh
 to all members immediately, until the next heartbeat chooses a new quorum.
 """
 
+from collections.abc import Sequence
 from math import inf
 from typing import Final
 
+from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.extension_state import FastQuorum
 from wraft.core._consensus.progress import REPLICATE
 from wraft.core._consensus.state import Leadership, RaftState
 from wraft.core._types import Index, NodeId
 
 TOLERANCE: Final = 2
-"""How many times faster another quorum must be to replace the current one."""
+"""How many times slower than the fastest quorum the chosen one may be."""
 
 
 def on_term_start(raft: RaftState, leadership: Leadership) -> None:
@@ -102,30 +106,42 @@ def hold_back(raft: RaftState, leadership: Leadership, fast_quorum: FastQuorum) 
 
 
 def _choose(raft: RaftState, leadership: Leadership, fast_quorum: FastQuorum) -> None:
-    """Choose the fastest quorum, unless the current one is not much slower."""
+    """Choose the quorum that causes the least work, among those that are fast enough."""
     configuration = raft.configuration
     if configuration is not fast_quorum.configuration:
         fast_quorum.configuration = configuration
         fast_quorum.members = None
+    current = fast_quorum.members or frozenset()
+    proposers, fast_quorum.proposers = fast_quorum.proposers, set()
     times = {
         voter: _expected_time(raft, leadership, fast_quorum, voter)
         for voter in configuration.all_voters
     }
-    ranking = sorted(times, key=lambda voter: (times[voter], voter != raft.node_id, voter))
+    ranking = sorted(times, key=lambda voter: (times[voter], voter))
+    best_time = max(times[voter] for voter in _first_quorum(configuration, ranking))
+    interval = raft.config.heartbeat_interval
+    if best_time >= interval:
+        fast_quorum.members, fast_quorum.others = None, frozenset()
+        return
+    candidates = [
+        voter
+        for voter in ranking
+        if times[voter] <= TOLERANCE * best_time and times[voter] < interval
+    ]
+    candidates.sort(
+        key=lambda voter: (voter != raft.node_id, voter not in proposers, voter not in current)
+    )
+    fast_quorum.members = quorum = _first_quorum(configuration, candidates)
+    fast_quorum.peers = quorum - {raft.node_id}
+    fast_quorum.others = frozenset(leadership.progress) - quorum
+
+
+def _first_quorum(configuration: Configuration, ranking: Sequence[NodeId]) -> frozenset[NodeId]:
+    """Return the first voters in `ranking` that form a majority of each half."""
     quorum: frozenset[NodeId] = frozenset()
     for half in (configuration.voters, configuration.outgoing):
         quorum = quorum.union([voter for voter in ranking if voter in half][: len(half) // 2 + 1])
-    slowest = max(times[member] for member in quorum)
-    if fast_quorum.members is not None:
-        present = max(times[member] for member in fast_quorum.members)
-        if present <= TOLERANCE * slowest:
-            slowest, quorum = present, fast_quorum.members
-    if slowest < raft.config.heartbeat_interval:
-        fast_quorum.members = quorum
-        fast_quorum.peers = quorum - {raft.node_id}
-        fast_quorum.others = frozenset(leadership.progress) - quorum
-    else:
-        fast_quorum.members, fast_quorum.others = None, frozenset()
+    return quorum
 
 
 def _expected_time(
