@@ -635,9 +635,11 @@ def fitting(items: Sequence[Item], limit: int) -> int:
 
 def batches(items: Sequence[T], limit: int) -> list[tuple[T, ...]]:
     """Return the items in order, in groups of at most `limit` bytes."""
+    if len(items) == 1:
+        return [tuple(items)]
     groups = []
     while items:
-        count = fitting(items, limit) if len(items) > 1 else 1
+        count = fitting(items, limit)
         groups.append(tuple(items[:count]))
         items = items[count:]
     return groups
