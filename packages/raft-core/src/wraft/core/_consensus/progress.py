@@ -102,10 +102,10 @@ class PeerProgress:
         is_new = match_index > self.match_index
         if is_new:
             self.match_index = match_index
-        if self.state is not REPLICATE and match_index + 1 >= self.next_index:
-            self.replicate()
         if self.state is REPLICATE:
             self.paused = False
+        elif match_index + 1 >= self.next_index:
+            self.replicate()
         if self.next_index <= self.match_index:
             self.next_index = self.match_index + 1
         return is_new

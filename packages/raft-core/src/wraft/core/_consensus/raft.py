@@ -138,10 +138,10 @@ class Raft(RaftState):
         for item in inputs:
             if type(item) is Received:
                 _receive(self, item.sender, item.message)
-            elif type(item) is Proposed:
-                proposals.append(item)
             elif type(item) is Persisted:
                 _on_persisted(self, item)
+            elif type(item) is Proposed:
+                proposals.append(item)
             else:
                 _on_other_input(self, item)
         leadership = self.leadership
@@ -315,11 +315,11 @@ def _on_persisted(raft: Raft, item: Persisted) -> None:
         raft.is_routine = False
         if wrote_hard_state:
             raft.reset_election_timer()  # The vote is sent only now, so restart the timeout.
-    if raft.leadership is not None:
-        if raft.leadership.fast_quorum is not None:
-            raft.leadership.fast_quorum.own_time.on_acknowledged(pending.durable_index, raft.now)
+    if (leadership := raft.leadership) is not None:
+        if leadership.fast_quorum is not None:
+            leadership.fast_quorum.own_time.on_acknowledged(pending.durable_index, raft.now)
         if raft.awaits_write():
-            replication.advance_commit(raft, raft.leadership)
+            replication.advance_commit(raft, leadership)
     elif raft.candidacy is not None and 0 < raft.candidacy.vote_write <= item.write_id:
         raft.is_routine = False
         election.count_vote(raft, raft.candidacy, raft.node_id, granted=True)

@@ -205,8 +205,9 @@ class Proposals(Timed):
         :raises TooLarge: nothing was added
         :raises Overloaded: too much is pending; nothing was added
         """
-        require_proposable(command, self._sender)
         size = len(command)
+        if size > self._batch_bytes:
+            require_proposable(command, self._sender)
         if len(self.pending) >= self._limit:
             raise Overloaded("proposals", self._limit)
         if self._bytes + size > self._max_bytes and self.pending:
