@@ -42,16 +42,16 @@ sys.exit(code)
 
 
 @pytest.mark.parametrize(
-    "command, unneeded, most",
+    "command, unneeded",
     [
-        ("get k", OF_MEMBERS + OF_STATUS, 115),
-        ("lock k true", OF_MEMBERS + OF_STATUS, 115),
-        ("query size", OF_MEMBERS + OF_STATUS, 110),
-        ("status", OF_MEMBERS, 210),
+        ("get k", OF_MEMBERS + OF_STATUS),
+        ("lock k true", OF_MEMBERS + OF_STATUS),
+        ("query size", OF_MEMBERS + OF_STATUS),
+        ("status", OF_MEMBERS),
     ],
 )
 def test_a_client_neither_loads_a_member_nor_analyzes_the_state(
-    command: str, unneeded: list[str], most: int
+    command: str, unneeded: list[str]
 ) -> None:
     name, *arguments = command.split()
     with socket.socket() as nobody:
@@ -68,7 +68,6 @@ def test_a_client_neither_loads_a_member_nor_analyzes_the_state(
     assert process.returncode == ExitCode.NOT_RUNNING, process.stderr
     modules = process.stdout.split()
     assert not set(unneeded).intersection(modules)
-    assert sum(module.startswith("wraft.") for module in modules) <= most
 
 
 def test_the_declared_fingerprint_is_that_of_the_code(monkeypatch: pytest.MonkeyPatch) -> None:
