@@ -239,7 +239,7 @@ links: python ## check the documentation's external links
 ##@ Measure
 
 .PHONY: bench
-bench: python npm $(if $(filter servers,$(NAME)),servers,$(if $(filter members state work,$(NAME)),,browser)) ## run a benchmark of benchmarks/README.md: NAME=browser, BENCH="--help"
+bench: python npm $(if $(filter servers features,$(NAME)),servers,$(if $(filter members state work,$(NAME)),,browser)) ## run a benchmark of benchmarks/README.md: NAME=browser, BENCH="--help"
 	@$(BIN)/python -m benchmarks.$(NAME) $(BENCH)
 
 ##@ Maintain

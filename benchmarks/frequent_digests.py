@@ -7,5 +7,5 @@ from unittest.mock import patch
 from wraft.core._driver import corruption
 
 if __name__ == "__main__":
-    with patch.multiple(corruption, _BYTES_PER_SECOND=inf, _TIME_FRACTION=0.1):
+    with patch.multiple(corruption, DIGEST_BYTES_PER_SECOND=inf, DIGEST_TIME_FRACTION=0.1):
         runpy.run_module("wraft", run_name="__main__")

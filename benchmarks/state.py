@@ -18,14 +18,13 @@ from msgspec import Struct
 from msgspec.msgpack import encode
 
 from benchmarks.servers import members
-from benchmarks.servers.clients import CUSTOM, Servers, servers
+from benchmarks.servers.clients import CUSTOM, FREQUENT_DIGESTS, Servers, servers
 from benchmarks.servers.system import TIMEOUT, measure
 from benchmarks.servers.wire import Load
 from benchmarks.shop import Order, Shop, ShopWithoutRollback, order, three_lines
 from tools.harness.options import number, whole_number
 from wraft.core import Call, RaftError, Refused
 from wraft.node import Client
-from wraft.node._member.requests import TakeSnapshot
 
 _RATE: Final = 20
 _FILL: Final = 2500
@@ -103,6 +102,12 @@ class RunningShop(Struct):
         return calls
 
 
+async def fill_shop(client: Client[Shop], orders: int) -> None:
+    """Add this many orders."""
+    for filled in range(0, orders, _FILL):
+        await client.propose(Shop.fill(min(_FILL, orders - filled)))
+
+
 @asynccontextmanager
 async def _shop(
     orders: int, state: type[Shop] = Shop, module: str = "wraft"
@@ -112,8 +117,7 @@ async def _shop(
             servers(CUSTOM, Path(data), patient=False, custom=state, module=module) as cluster,
             cluster.client(state, await cluster.leader() or 0) as client,
         ):
-            for filled in range(0, orders, _FILL):
-                await client.propose(Shop.fill(min(_FILL, orders - filled)))
+            await fill_shop(client, orders)
             yield RunningShop(cluster, client)
 
 
@@ -139,15 +143,8 @@ async def snapshot(options: Options) -> None:
     encoding = median(repeat(partial(encode, state), number=1, repeat=5))
     del state  # Collecting its objects would pause the client.
 
-    async def snapshots_and_digests() -> None:
-        cluster = shop.cluster
-        index = max([await cluster.call(member, TakeSnapshot(TIMEOUT)) for member in range(3)])
-        async with asyncio.timeout(TIMEOUT):
-            while (await cluster.status(0)).comparison.agreed_index < index:  # noqa: ASYNC110 - in another process
-                await asyncio.sleep(0.5)
-
-    async with _shop(orders, module="benchmarks.frequent_digests") as shop:
-        calls = await shop.load(order, _RATE, snapshots_and_digests())
+    async with _shop(orders, module=FREQUENT_DIGESTS) as shop:
+        calls = await shop.load(order, _RATE, shop.cluster.snapshots_and_digests())
     _print_row(f"{4 * orders:,} Structs, through a snapshot and a digest round", str(calls))
     _print_row(
         f"the longest wait, relative to encoding them ({encoding:.2f} s)",

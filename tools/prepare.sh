@@ -8,7 +8,7 @@
 #   tools/prepare.sh relays     an MQTT broker (Mosquitto) and a TURN server (coturn) for tests
 #   tools/prepare.sh hosts      iproute2 and nftables for tests with several hosts, which only root can run
 #   tools/prepare.sh caddy      Caddy, for `make lan`
-#   tools/prepare.sh servers    etcd and h2load, for comparison benchmarks; Caddy and PostgreSQL for tests,
+#   tools/prepare.sh servers    etcd, etcdctl and h2load, for comparison benchmarks; Caddy and PostgreSQL for tests,
 #                               and the utilities that tests call: curl, openssl, sqlite3 and mkfs.ext4
 #
 # It installs Debian packages only as root or if `sudo -n` works, so it never asks for a password.
@@ -158,6 +158,7 @@ caddy_program() {
 servers() {
     local missing=()
     have etcd || missing+=(etcd-server)
+    have etcdctl || missing+=(etcd-client)
     have h2load || missing+=(nghttp2-client)
     [ ${#missing[@]} -eq 0 ] || install_debian "${missing[@]}" ||
         say "The benchmark leaves out etcd, because these are missing: ${missing[*]}"

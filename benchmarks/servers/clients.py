@@ -37,6 +37,8 @@ IDLE: Final = "100 idle watches"
 CHANGING: Final = "100 changing watches"
 BASELINES: Final = {CUSTOM: CLIENT, IDLE: CUSTOM, CHANGING: CUSTOM}
 
+FREQUENT_DIGESTS: Final = "benchmarks.frequent_digests"
+
 QUOTA: Final = "1GiB"
 """The largest one: 500,000 keys are more than the default."""
 
@@ -59,14 +61,14 @@ class Servers:
         token: str,
     ) -> None:
         self.name = name
-        self._members = members
+        self.processes = members
         self._data = data
         self._addresses = addresses
         self._token = token
 
     def named(self, name: str) -> "Servers":
         """Return the same cluster with another kind of client."""
-        return Servers(name, self._members, self._data, self._addresses, self._token)
+        return Servers(name, self.processes, self._data, self._addresses, self._token)
 
     async def call(self, member: int, request: requests.Request[T]) -> T:
         """Send a request as the command line does."""
@@ -81,24 +83,45 @@ class Servers:
         """Return a client of this member, with the default timeout."""
         return Client(state, self._addresses[member], self._token)
 
+    def client_options(self, member: int) -> tuple[str | Path, ...]:
+        """Return the options with which a command connects to this member as a client."""
+        token_file = self._data / "token"
+        token_file.touch(0o600)
+        token_file.write_text(self._token)
+        return "--server", self._addresses[member], "--token-file", token_file
+
+    async def has_applied(self, member: int, index: int) -> bool:
+        """Whether a member runs, and has applied this entry."""
+        with suppress(RequestFailed, OSError):  # It has not started yet.
+            return (await self.status(member)).applied_index >= index
+        return False
+
+    async def snapshots_and_digests(self) -> None:
+        """Have each member take a snapshot, and wait until they have compared later digests."""
+        take = requests.TakeSnapshot(TIMEOUT)
+        index = max([await self.call(member, take) for member in self.processes])
+        async with asyncio.timeout(TIMEOUT):
+            while (await self.status(0)).comparison.agreed_index < index:  # noqa: ASYNC110 - in another process
+                await asyncio.sleep(0.5)
+
     async def leader(self) -> int | None:
         """Return the member that leads."""
-        for member in self._members:
+        for member in self.processes:
             if (await self.status(member)).role is Role.LEADER:
                 return member
         return None
 
     async def snapshots(self) -> list[int]:
         """Return the last entry in the snapshot of each member."""
-        return [(await self.status(member)).log.snapshot_index for member in self._members]
+        return [(await self.status(member)).log.snapshot_index for member in self.processes]
 
     async def processor_time(self) -> float:
         """Return the seconds of processor time that all members have used."""
-        return sum(map(processor_time_of, self._members.values()))
+        return sum(map(processor_time_of, self.processes.values()))
 
     def kill(self, member: int) -> None:
         """Kill a process, and stop sending requests to it."""
-        self._members.pop(member).kill()
+        self.processes.pop(member).kill()
 
     @asynccontextmanager
     async def _connect(self, member: int) -> AsyncIterator[Cluster]:

@@ -52,8 +52,8 @@ class Etcd:
 
     def __init__(self, name: str, processes: list[Process], urls: list[str], data: Path) -> None:
         self.name = name
-        self._processes = dict(enumerate(processes))
-        self._urls = urls
+        self.processes = dict(enumerate(processes))
+        self.urls = urls
         self._data = data
 
     async def is_ready(self) -> bool:
@@ -61,28 +61,32 @@ class Etcd:
 
         :raises MemberFailed: a process has ended
         """
-        return all([(await self._status(process))["leader"] for process in self._processes])
+        return all([(await self._status(process))["leader"] for process in self.processes])
 
     async def _status(self, member: int) -> Any:
-        if self._processes[member].returncode is not None:
+        if self.processes[member].returncode is not None:
             raise MemberFailed(f"etcd: member {member} has ended, see {self._data}")
         try:
-            reply = await asyncio.to_thread(_post, self._urls[member], "maintenance/status")
+            reply = await asyncio.to_thread(_post, self.urls[member], "maintenance/status")
         except OSError:  # it does not listen yet
             reply = {}
         return {"leader": None, "header": {"member_id": "", "revision": "0"}} | reply
 
     async def leader(self) -> int | None:
         """Return the member that leads."""
-        for process in self._processes:
+        for process in self.processes:
             status = await self._status(process)
             if status["leader"] == status["header"]["member_id"]:
                 return process
         return None
 
+    async def revision(self, member: int) -> int:
+        """Return the revision that a member has applied, or 0 if it does not listen yet."""
+        return int((await self._status(member))["header"]["revision"])
+
     async def processor_time(self) -> float:
         """Return the seconds of processor time that all members have used."""
-        return sum(map(processor_time_of, self._processes.values()))
+        return sum(map(processor_time_of, self.processes.values()))
 
     async def run(self, load: Load, leader: int) -> LoadResult:
         """Run h2load. Its log has the time of each answer."""
@@ -97,7 +101,7 @@ class Etcd:
             *("h2load", f"--duration={load.seconds * 1000:.0f}ms", f"--clients={clients}"),
             *(f"--max-concurrent-streams={load.outstanding // clients}", f"--data={request}"),
             *("--header=content-type: application/grpc", "--header=te: trailers"),
-            *(f"--log-file={log}", f"{self._urls[leader]}/etcdserverpb.KV/{call}"),
+            *(f"--log-file={log}", f"{self.urls[leader]}/etcdserverpb.KV/{call}"),
             stdout=PIPE,
         )
         try:
@@ -122,13 +126,13 @@ class Etcd:
             for key, value in stored_items(numbers)
         ]
         body = msgspec.json.encode({"success": puts})
-        reply = await asyncio.to_thread(_post, self._urls[leader], "kv/txn", body)
+        reply = await asyncio.to_thread(_post, self.urls[leader], "kv/txn", body)
         if not reply.get("succeeded"):
             raise MemberFailed(f"etcd: {reply}")
 
     def kill(self, member: int) -> None:
         """Kill a process, and stop sending requests to it."""
-        self._processes.pop(member).kill()
+        self.processes.pop(member).kill()
 
 
 def encode_request(*fields: str) -> bytes:

@@ -3,8 +3,9 @@
 import asyncio
 import os
 import time
-from asyncio.subprocess import Process
-from collections.abc import Awaitable, Callable
+from asyncio.subprocess import DEVNULL, Process
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import Protocol
 
@@ -75,6 +76,29 @@ async def replace_leader(system: System) -> float:
 
     await wait_until(is_replaced)
     return time.perf_counter() - started
+
+
+@asynccontextmanager
+async def restarted(processes: dict[int, Process], member: int) -> AsyncIterator[None]:
+    """Kill a member, and run its command again during the block."""
+    old = processes[member]
+    command, folder = _command_of(old)
+    old.kill()
+    await old.wait()
+    processes[member] = new = await asyncio.create_subprocess_exec(
+        *command, stdin=DEVNULL, stdout=DEVNULL, stderr=DEVNULL, cwd=folder
+    )
+    try:
+        yield
+    finally:
+        if new.returncode is None:
+            new.kill()
+        await new.wait()
+
+
+def _command_of(process: Process) -> tuple[list[bytes], Path]:
+    files = Path(f"/proc/{process.pid}")
+    return (files / "cmdline").read_bytes().split(b"\0")[:-1], (files / "cwd").readlink()
 
 
 async def wait_until(condition: Callable[[], Awaitable[bool]]) -> None:
