@@ -91,6 +91,13 @@ async def _lock_beside(cluster: Servers, watchers: int, seconds: float) -> float
 
 
 @asynccontextmanager
+async def empty(_sizes: Sizes, data: Path) -> AsyncIterator[Cases]:
+    """Run a cluster for the rates."""
+    async with servers(CLIENT, data) as cluster:
+        yield rates(cluster)
+
+
+@asynccontextmanager
 async def small(sizes: Sizes, data: Path) -> AsyncIterator[Cases]:
     """Run a cluster that has only the keys that are listed."""
 
@@ -122,7 +129,6 @@ async def small(sizes: Sizes, data: Path) -> AsyncIterator[Cases]:
         await fill(cluster, sizes.listed)
         many = sizes.watchers
         yield {
-            **rates(cluster),
             "watch-one": partial(_watch, cluster, 1, 1, 1),
             "watch-busy": partial(_watch, cluster, many, 1, 1),
             "watch-each": partial(_watch, cluster, many, many, 1),

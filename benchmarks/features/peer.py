@@ -1,4 +1,4 @@
-"""etcd's side. Its clients are h2load, etcdctl and a Go program, which never limit it."""
+"""etcd's side. Its clients are h2load, etcdctl and a Go program: Python would limit it."""
 
 import shutil
 from collections.abc import AsyncIterator
@@ -35,6 +35,13 @@ async def _etcdctl(cluster: Etcd) -> tuple[str, str]:
 
 
 @asynccontextmanager
+async def empty(_sizes: Sizes, data: Path) -> AsyncIterator[Cases]:
+    """Run a cluster for the rates."""
+    async with etcd(data) as cluster:
+        yield rates(cluster)
+
+
+@asynccontextmanager
 async def small(sizes: Sizes, data: Path) -> AsyncIterator[Cases]:
     """Run a cluster that has only the keys that are listed."""
 
@@ -50,7 +57,6 @@ async def small(sizes: Sizes, data: Path) -> AsyncIterator[Cases]:
         await fill(cluster, sizes.listed)
         many = sizes.watchers
         yield {
-            **rates(cluster),
             "watch-one": partial(go, "watch 1 1 1"),
             "watch-busy": partial(go, f"watch {many} 1 1"),
             "watch-each": partial(go, f"watch {many} {many} 1"),

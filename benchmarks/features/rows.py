@@ -99,8 +99,8 @@ class Scene(NamedTuple):
 SCENES: Final = (
     Scene(
         ("single-writes", "follower", "16-clients", "256-writes", "256-reads"),
-        "coordination:small",
-        "peer:small",
+        "coordination:empty",
+        "peer:empty",
         warms_up=True,
     ),
     Scene(
