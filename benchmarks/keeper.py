@@ -195,7 +195,11 @@ class OpenLists(Owner):
             if not self._missing:
                 self.all_open.set()
             while True:
-                heartbeat = AppendEntries(1, 0, 0, 0, (), idle=self.may_go_quiet)
+                # A window that joins makes its leader active once, and keeps it from going quiet.
+                is_joining = not self.may_go_quiet and not connection.peers
+                if is_joining:
+                    connection.peers = {"bob": 1}
+                heartbeat = AppendEntries(1, 0, 0, 0, (), idle=not is_joining)
                 connection.request(Header("cluster"), heartbeat, 64)
                 await asyncio.sleep(1)
         finally:
