@@ -5,13 +5,17 @@ from contextlib import asynccontextmanager, suppress
 from functools import partial
 from itertools import count
 from pathlib import Path
-from time import perf_counter
+from time import perf_counter, process_time
+from typing import Final
 
 from msgspec import Struct
 
 from benchmarks.features.cases import Cases, Sizes, time_of
 from wraft.core import Node, Refused, command, query
 from wraft.testing import Replica, check_state
+
+_CHECKED_SECONDS: Final = 1.0
+"""A new draft checks every command for nondeterminism. It has stopped after this much CPU time."""
 
 
 class Item(Struct):
@@ -55,6 +59,9 @@ async def _on_a_node(
     numbers = count()
     async with Node(Items(), draft=draft) as node:
         await node.propose(Items.fill(size))
+        checked_until = process_time() + _CHECKED_SECONDS
+        while draft and process_time() < checked_until:
+            await action(node, next(numbers))
         return await time_of(lambda: action(node, next(numbers)), seconds / 2)
 
 
