@@ -101,7 +101,7 @@ class Run:
                 for side, function in functions.items()
             }
             for round_ in range(0 if scene.warms_up else 1, self._options.rounds + 1):
-                seconds = self._options.seconds * (1 if round_ else _WARM_UP)
+                seconds = self._options.seconds * scene.length * (1 if round_ else _WARM_UP)
                 for case in scene.cases:
                     # Each side is first in some round, because a load has aftereffects.
                     sides = [side for side in workers if case in self._wanted[side]]
@@ -172,7 +172,12 @@ def _parse(arguments: Sequence[str]) -> Options:
     add("--before", type=Path, metavar="PYTHON", help="of an environment with another version")
     add("--rows", nargs="+", choices=names, default=names, metavar="ROW", help=", ".join(names))
     add("--rounds", type=whole_number(1), default=3, help="of each measurement (%(default)s)")
-    add("--seconds", type=number(0.01), default=1.0, help="of most measurements (%(default)s)")
+    add(
+        "--seconds",
+        type=number(0.01),
+        default=1.0,
+        help="of a rate; the others scale (%(default)s)",
+    )
     add("--no-etcd", dest="etcd", action="store_false", help="leave out etcd")
     add("--data", type=Path, default=ROOT / "build", help="folder for journals, on a real disk")
     for name, default in asdict(Sizes()).items():

@@ -11,8 +11,6 @@ from benchmarks.features.cases import Cases, Sizes
 from benchmarks.keeper import OpenLists, running, watch
 
 _LISTS_PER_SECOND: Final = 400
-_WINDOW: Final = 3
-"""How many times longer than others this measurement is."""
 
 
 @asynccontextmanager
@@ -22,7 +20,7 @@ async def idle_lists(sizes: Sizes, data: Path) -> AsyncIterator[Cases]:
     async def cores(seconds: float) -> float:
         """Scale to one heartbeat per list and second, so that a keeper gains nothing by lagging."""
         leaders.replies, started = 0, perf_counter()
-        cost = await watch(process, max(_WINDOW * seconds, 2))
+        cost = await watch(process, max(seconds, 2))
         return cost.cores * sizes.lists * (perf_counter() - started) / leaders.replies
 
     with running(str(data), sizes.lists) as process:

@@ -62,7 +62,7 @@ async def _on_a_node(
         checked_until = process_time() + _CHECKED_SECONDS
         while draft and process_time() < checked_until:
             await action(node, next(numbers))
-        return await time_of(lambda: action(node, next(numbers)), seconds / 2)
+        return await time_of(lambda: action(node, next(numbers)), seconds)
 
 
 async def _write(node: Node[Items], number: int) -> None:
@@ -84,7 +84,7 @@ async def _replica_read(size: int, seconds: float) -> float:
 
     replica = Replica(Items())
     replica.propose(Items.fill(size))
-    return await time_of(read, seconds / 2)
+    return await time_of(read, seconds)
 
 
 async def _conformance(commands: int, _seconds: float) -> float:

@@ -7,7 +7,6 @@ from functools import partial
 from itertools import count
 from pathlib import Path
 from time import perf_counter
-from typing import Final
 
 from benchmarks.features.cases import Cases, Figures, Sizes
 from benchmarks.features.clusters import fill, leader_of, with_peak_memory
@@ -17,9 +16,6 @@ from benchmarks.servers.report import CLIENT
 from benchmarks.shop import Shop, order
 from benchmarks.state import fill_shop
 from wraft.coordination import Cluster, Coordination
-
-WINDOW: Final = 8
-"""How many times longer than others this measurement is, at least. Members take turns to check."""
 
 
 async def _longest_wait(cluster: Servers, write: Request, in_flight: int, seconds: float) -> float:
@@ -39,7 +35,7 @@ async def _longest_wait(cluster: Servers, write: Request, in_flight: int, second
 
 def _cases(name: str, cluster: Servers, write: Request, sizes: Sizes) -> Cases:
     async def case(seconds: float) -> Figures:
-        action = partial(_longest_wait, cluster, write, sizes.in_flight, WINDOW * seconds)
+        action = partial(_longest_wait, cluster, write, sizes.in_flight, seconds)
         wait, memory = await with_peak_memory(cluster, action)
         return {f"pause-{name}": wait, f"memory-{name}": memory}
 

@@ -10,7 +10,6 @@ from typing import Final
 
 from benchmarks.features.cases import Cases, Figures, Sizes, output_of, time_of
 from benchmarks.features.clusters import LARGE_VALUE, fill, leader_of, rates, with_peak_memory
-from benchmarks.features.pauses import WINDOW
 from benchmarks.servers.etcd import Etcd, etcd
 from benchmarks.servers.system import measure, restarted, wait_until
 from benchmarks.servers.wire import Load
@@ -76,7 +75,7 @@ async def keys(sizes: Sizes, data: Path) -> AsyncIterator[Cases]:
     """Run a cluster with many keys. It takes a snapshot every 100,000 writes, and no digests."""
 
     async def longest_wait(seconds: float) -> float:
-        result, _ = await measure(cluster, Load(sizes.in_flight, WINDOW * seconds))
+        result, _ = await measure(cluster, Load(sizes.in_flight, seconds))
         return result.longest
 
     async def case(seconds: float) -> Figures:

@@ -91,6 +91,8 @@ class Scene(NamedTuple):
     cases: tuple[str, ...]
     ours: str
     etcd: str | None = None
+    length: float = 1
+    """Of each case, relative to `--seconds`."""
     warms_up: bool = False
     is_exclusive: bool = False
     """It is busy between its cases, so each side runs all its rounds before the next one starts."""
@@ -110,16 +112,18 @@ SCENES: Final = (
         ),
         "coordination:small",
         "peer:small",
+        length=0.5,
     ),
     Scene(("backup", "restart"), "coordination:stored", "peer:stored"),
-    Scene(("pause-keys",), "pauses:keys", "peer:keys", is_exclusive=True),
-    Scene(("pause-structs",), "pauses:structs", is_exclusive=True),
-    Scene(("keeper",), "idle_lists:idle_lists", is_exclusive=True),
+    Scene(("pause-keys",), "pauses:keys", "peer:keys", length=8, is_exclusive=True),
+    Scene(("pause-structs",), "pauses:structs", length=8, is_exclusive=True),
+    Scene(("keeper",), "idle_lists:idle_lists", length=3, is_exclusive=True),
     Scene(
         (
             *("draft-small", "released-small", "draft", "released", "refusal", "accepted"),
             *("replica-read", "node-read", "conformance-small", "conformance"),
         ),
         "local:local",
+        length=0.3,
     ),
 )
