@@ -90,6 +90,8 @@ class AliasGuard:
         """Called if a command stores a row of a large table or a cache, which a member may miss."""
         self.error: str | None = None
         """Why the data may be wrong. Removing the shared object does not make it right."""
+        self.repairs = 0
+        """How often `check` has changed the State."""
         self._kind: Any = type(state)
         self._commands = types_of_apply(state)[0]
         self._states: set[int] = set()
@@ -182,6 +184,7 @@ class AliasGuard:
                 if not self._globals.are_always_counted(value for _, value in known):
                     self._has_missed = True
                     self._report_row(f"{known[0][0]} holds")
+                self.repairs += 1
                 for target in state, *copies:
                     copy_into(target, target, self._on_progress)
         if self.error is not None:
