@@ -16,7 +16,7 @@ UPGRADE_BUGS = (
     ),
     Bug(
         "a member ignores the digest in a mark",
-        "_check_digest",
+        "check_digest",
         "if own == mark.digest:",
         "if True:",
         _LOST,

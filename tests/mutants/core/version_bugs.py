@@ -72,8 +72,8 @@ VERSION_BUGS = (
     ),
     Bug(
         "a member takes a snapshot of a state that could not apply an entry",
-        "_take_snapshot",
-        "if self.why_unconfirmed():",
+        "take",
+        "if self._why_unconfirmed():",
         "if False:",
         (),
         shown_by="test_pending_reads_end_and_there_are_no_snapshots",

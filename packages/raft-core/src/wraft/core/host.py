@@ -12,6 +12,7 @@ from wraft.core._checks import check_flag, check_node_id, check_type, checked_ti
 from wraft.core._commands import Call, Outcome
 from wraft.core._config import Advice
 from wraft.core._driver.apply import apply_to_copy
+from wraft.core._driver.background import BackgroundRunner
 from wraft.core._driver.driver import Driver
 from wraft.core._driver.durable_queue import OwnerCheck, QueuedCommand
 from wraft.core._journal.startup import prepare_bootstrap
@@ -26,6 +27,7 @@ __all__ = [
     "MAX_METADATA_BYTES",
     "MAX_NAME",
     "Advice",
+    "BackgroundRunner",
     "Contents",
     "Host",
     "QueuedCommand",
@@ -289,6 +291,13 @@ class Host(Generic[S_co]):
         driver = self._started()
         own = driver.machine.programs.releases.own
         return own is not None and own == driver.raft.configuration.release
+
+    def start_snapshot(self) -> bool:
+        """Take a snapshot with `Environment.background`, and report it in `Status.log`.
+
+        Returns False, having done nothing, if only `Admin.take_snapshot` can take one now.
+        """
+        return self._started().start_snapshot()
 
     def undo_changes(self) -> bool:
         """Undo any change that was made to the state outside a command. Return if there was one.

@@ -149,7 +149,8 @@ def install(snapshot: Snapshot, machine: StateMachine) -> None:
 def noting_digest(entries: Sequence[Entry], machine: StateMachine) -> Iterator[Entry]:
     """Yield entries to apply, and between two of them compute the digest that a later one marks."""
     mark = None if machine.programs.releases.is_draft else last_digest_mark(entries)
-    if mark is None or (machine.noted_digest and machine.noted_digest[0] == mark.index):
+    noted = machine.noted_digest[0] if machine.noted_digest else 0
+    if mark is None or mark.index in (noted, machine.awaited_digest):
         yield from entries
         return
     count = max(0, mark.index + 1 - entries[0].index)

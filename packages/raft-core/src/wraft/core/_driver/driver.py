@@ -40,7 +40,6 @@ from wraft.core._consensus.effects import (
     Persisted,
     Proposed,
     Received,
-    SnapshotTaken,
     StepDown,
     Write,
 )
@@ -52,6 +51,7 @@ from wraft.core._consensus.raft import Raft
 from wraft.core._driver.activity_log import ActivityLog
 from wraft.core._driver.apply import Applier, known_outcomes, split_forwarded
 from wraft.core._driver.audit import Audit
+from wraft.core._driver.background import Background, BackgroundRunner
 from wraft.core._driver.clock_check import ClockCheck
 from wraft.core._driver.corruption import CorruptionCheck, CorruptState
 from wraft.core._driver.datagrams import OnDatagram
@@ -70,8 +70,9 @@ from wraft.core._driver.replay import ReplayCheck
 from wraft.core._driver.requests import Requests
 from wraft.core._driver.results import Results
 from wraft.core._driver.rollback_cost import RollbackCost
+from wraft.core._driver.snapshots import Snapshots
 from wraft.core._driver.timer_queue import TimerQueue
-from wraft.core._journal.writer import JournalWriter, LoadedStorage, SnapshotFailed
+from wraft.core._journal.writer import JournalWriter, LoadedStorage
 from wraft.core._state_machine import PROGRESS_COUNT, StateMachine, decode_session_commands
 from wraft.core._types import (
     MAX_METADATA_BYTES,
@@ -157,10 +158,38 @@ class Driver:
 
     # For speed, as in `RaftState`.
     __slots__ = (
-        "_activity", "_applier", "_current_thread", "_inbox", "_log_clock", "_marks", "_now",
-        "_on_other_thread", "_pumped", "_pumping", "_replay", "_results", "_thread", "_timers",
-        "audit", "clock", "corruption", "deadline", "error", "error_type", "health", "is_routine",
-        "journal", "keeper_limit", "machine", "peers", "quota", "raft", "requests", "wall_clocks",
+        "_activity",
+        "_applier",
+        "_background",
+        "_current_thread",
+        "_inbox",
+        "_log_clock",
+        "_marks",
+        "_now",
+        "_on_other_thread",
+        "_pumped",
+        "_pumping",
+        "_replay",
+        "_results",
+        "_snapshots",
+        "_thread",
+        "_timers",
+        "audit",
+        "clock",
+        "corruption",
+        "deadline",
+        "error",
+        "error_type",
+        "health",
+        "is_routine",
+        "journal",
+        "keeper_limit",
+        "machine",
+        "peers",
+        "quota",
+        "raft",
+        "requests",
+        "wall_clocks",
     )  # fmt: skip
 
     def __init__(
@@ -183,6 +212,7 @@ class Driver:
         current_thread: Callable[[], int] = lambda: 0,
         on_other_thread: Callable[[str], None] = lambda _callback: None,
         advice: Advice = Advice(),  # noqa: B008 - it is frozen
+        background: BackgroundRunner | None = None,
     ) -> None:
         self.deadline = inf
         """Call `tick` no later than this."""
@@ -226,6 +256,16 @@ class Driver:
         # The state, and what watches it.
         self.machine = machine
         self.health = health
+        self._background = Background(raft, machine, background, self.tick)
+        self._snapshots = Snapshots(
+            raft,
+            machine,
+            self.journal,
+            self._background,
+            clock=clock,
+            why_unconfirmed=self.why_unconfirmed,
+            put=self._enqueue,
+        )
         self.audit = Audit(raft)
         self._activity = ActivityLog(raft)
         self.keeper_limit = KeeperLimit(raft, machine, health, compaction, clock)
@@ -239,11 +279,13 @@ class Driver:
             health,
             self.peers.transfers,
             self._marks,
+            background=self._background,
             transmit=self.peers.outbox.transmit_direct,
             recorded=restored.digest,
             record=partial(self.journal.write_digest, done=partial(self._on_written, None)),
             clock=clock,
             on_corrupt=lambda reason: self.requests.reads.fail_all(lambda: StateFailed(reason)),
+            on_evidence=self._review,
             keep=keep_corrupt,
             advice=advice,
         )
@@ -263,6 +305,8 @@ class Driver:
                 self._marks: self._marks.due,
                 self._replay: self._replay.due,
                 self.keeper_limit: self.keeper_limit.due,
+                # Last, so that no digest is recorded between a snapshot and its checkpoint.
+                self._background: self._background.due,
             }
         )
 
@@ -389,6 +433,13 @@ class Driver:
         self.journal.compaction.is_requested = True
         self.is_routine = False
         self.tick()
+
+    def start_snapshot(self) -> bool:
+        """See `Host.start_snapshot`."""
+        if self.error or self.compaction_error or not self._snapshots.start(is_requested=True):
+            return False
+        self.tick()
+        return True
 
     def why_unconfirmed(self) -> str | None:
         """Return why the state may be wrong, so that it must not replace the log; or None."""
@@ -660,6 +711,7 @@ class Driver:
         self.error_type = type(error).__name__
         self.deadline = inf
         self._inbox.clear()
+        self._background.stop()
         self.peers.outbox.waiting_for_disk.clear()
         self.requests.fail_all(error)
         self.peers.transfers.give_up()
@@ -809,11 +861,11 @@ class Driver:
             self._results.on_state_replaced()
             self.requests.asked_leader = None
             self._review()
-            self._take_snapshot(is_repaired=True)
+            self._snapshots.take(is_repaired=True)
         elif self.error is None:
             self._review()
         if self.error is None and self.journal.compaction.is_requested:
-            self._take_snapshot()
+            self._snapshots.take()
         self.quota.check()
         if out.replies:
             self._inbox += self.requests.operations.on_replies(out.replies, self.clock())
@@ -865,7 +917,7 @@ class Driver:
         compaction = self.journal.compaction
         is_due = compaction.is_requested or compaction.is_due(self.raft.applied_index)
         if is_due and self.error is None:
-            self._take_snapshot()
+            self._snapshots.on_due()
         if programs.active.sized is not None:
             self.quota.check()
 
@@ -952,34 +1004,6 @@ class Driver:
             self._pump()
         else:
             self.journal.unreported_write = write.id
-
-    def _take_snapshot(self, *, is_repaired: bool = False) -> None:
-        """Pass the algorithm a snapshot of the state at its applied index."""
-        compaction = self.journal.compaction
-        compaction.is_requested = False
-        if self.why_unconfirmed():
-            return
-        index = self.raft.applied_index
-        if index <= compaction.snapshot_index and not is_repaired:
-            return  # The journal has this snapshot, or the storage is writing it.
-        started = self.clock()
-        is_slow = compaction.is_slow
-        try:
-            data = compaction.take_snapshot(self.machine)
-        except SnapshotFailed as error:
-            compaction.error = None if self.machine.unstorable else str(error)
-            _log.error("member %s cannot compact its log: %s", self.raft.node_id, error)
-        else:
-            self._inbox.append(SnapshotTaken(index, data, keeps_trailing=not is_slow))
-        self._keep_alive()
-        seconds = compaction.snapshot_seconds = self.clock() - started
-        if seconds > self.raft.config.election_timeout / 2:
-            _log.warning(
-                "member %s was blocked for %.1f s while taking a snapshot, which delays "
-                "its clients: make the state smaller",
-                self.raft.node_id,
-                seconds,
-            )
 
 
 def _are_later_noops(entries: Sequence[Entry], term_start: Index) -> bool:

@@ -166,8 +166,10 @@ class Marks(Timed):
         self._append(index, with_digest=self.has_digests)
 
     def on_digest(self, index: Index, size: int) -> None:
-        """Mark the digest of a round. The state has applied exactly entry `index`."""
+        """Mark the digest of a round, which is that of the state after entry `index`."""
         self._digest_size = size
+        if index < self._digested:  # It comes from the background, and a later one was faster.
+            return
         if self.has_digests and self._term == self._raft.term and not self.is_complete:
             self._append(index, with_digest=True)
 

@@ -45,6 +45,8 @@ class JournalWriter:
         """The last entry in the latest snapshot that the storage has confirmed."""
         self.unreported_write: WriteId = 0
         """A durable write that nothing is waiting for, which the next step will report."""
+        self.digest_index: Index = 0
+        """The last entry that the latest digest covers, if it was written since the start."""
         self._node_id = restored.node_id
         self._sequence = restored.sequence
         self._storage = storage
@@ -68,6 +70,7 @@ class JournalWriter:
     def write_digest(self, index: Index, digest: Digest, done: Done) -> None:
         """Store the digest of the state after entry `index`."""
         self._sequence += 1
+        self.digest_index = index
         parts = digest.recorded_parts()
         failed_count = digest.failed_count
         record = encode_record(
@@ -198,8 +201,12 @@ class Compaction:
             or (self._storage is not None and self._needs_space(self._storage, grown))
         )
 
-    def take_snapshot(self, machine: StateMachine) -> bytes:
-        """Return the serialized state.
+    def resume(self) -> None:
+        """Note that the result of `take_snapshot` was discarded, so that another one is due."""
+        self._postponed_at = 0
+
+    def take_snapshot(self, machine: StateMachine, data: bytes = b"") -> bytes:
+        """Return the serialized state, which is `data` if that is given.
 
         Even if this fails, the next snapshot is due only once the journal has grown as much again.
 
@@ -209,7 +216,7 @@ class Compaction:
         self.is_slow = False
         self._slow_seconds = 0.0
         try:
-            data = machine.snapshot(with_evidence=True)
+            data = data or machine.snapshot(with_evidence=True)
         except Exception as error:  # The user's code.
             reason = machine.unstorable or f"the state cannot be saved: {error!r}"
             raise SnapshotFailed(reason) from error

@@ -29,6 +29,7 @@ _log = logging.getLogger("wraft.core")
 _BYTES_PER_SECOND: Final = 1_000_000
 """Limits `check_if_due` to about 1% of the time, or 10% while it keeps finding changes."""
 _MIN_BYTES: Final = 500
+_RETRY_SECONDS: Final = 1.0
 _SLOW_FACTOR: Final = 10
 """How much longer a check takes if the encodings differ."""
 
@@ -75,6 +76,9 @@ class Mirror:
         """See `Observers.on_progress`."""
         self.due = -inf
         """When `check_if_due` will check again."""
+        self.check_elsewhere: Callable[[], bool] = lambda: False
+        """Lets `check_if_due` leave the check to the background. Returns whether it has."""
+        self._reloads = 0
         self._private = private
         commands = types_of_apply(state)[0]
         self._commands = CommandDecoder[Any](commands, type(state))
@@ -100,6 +104,7 @@ class Mirror:
 
     def reload(self) -> None:
         """Copy the private State into the same object, which the program may hold."""
+        self._reloads += 1
         try:
             copy_into(self.state, self._private, self._on_progress)
         except Exception:  # noqa: BLE001 - the user's code
@@ -109,9 +114,26 @@ class Mirror:
         """Like `check`, unless the checks of the last second have used up their share."""
         if now < self.due:
             return False
+        if self.check_elsewhere():
+            self.due = now + _RETRY_SECONDS
+            return False
         was_undone = self.check()
         self.due = max(self.due, now - 1) + max(self._bytes, _MIN_BYTES) / _BYTES_PER_SECOND
         return was_undone
+
+    def check_image(self) -> bytes:
+        """Check a copy of this process. Return b"" if the original needs a `check`."""
+        reloads = self._reloads
+        self.check()
+        return self._bytes.to_bytes(8) if self._reloads == reloads else b""
+
+    def on_image_checked(self, result: bytes, now: float) -> None:
+        """Act on the result of `check_image`."""
+        if result:
+            self._bytes = int.from_bytes(result)
+        else:
+            self.check()
+        self.due = now + max(self._bytes, _MIN_BYTES) / _BYTES_PER_SECOND
 
     def check(self) -> bool:
         """Undo and report any difference. Return whether there was one."""

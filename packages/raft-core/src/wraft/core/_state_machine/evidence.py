@@ -173,7 +173,7 @@ class Evidence(Struct, array_like=True):
                 self.foreign_change = max(self.foreign_change, min(self.undecided, mark.index))
             self._check_failures(mark, entry.index)
         if digest is not None and digest[0] == mark.index:
-            self._check_digest(mark, entry.index, digest[1])
+            self.check_digest(mark, entry.index, digest[1])
 
     def _check_failures(self, mark: Mark, position: Index) -> None:
         is_known = mark.after >= max(self.known_after, self.marked)
@@ -186,12 +186,18 @@ class Evidence(Struct, array_like=True):
         if self.difference is None:  # Its author was not in doubt, and now answers for the state.
             self.suspect_since = 0
 
-    def _check_digest(self, mark: Mark, position: Index, own: bytes) -> None:
+    def check_digest(self, mark: Mark, position: Index, own: bytes) -> None:
+        """Compare this member's digest with that of the mark in entry `position`."""
+        if mark.index < self.digested:
+            return
         # Code without releases, or an amended release, may have other fields.
         is_comparable = own[:LAYOUT_BYTES] == mark.digest[:LAYOUT_BYTES]
         if own == mark.digest:
             self.digested = mark.index
-            self.difference, self.suspect_since = None, 0
+            # A digest from the background is late, and says nothing about the entries after it.
+            is_later = self.difference is not None and self.difference[1] > mark.index
+            if not is_later and self.suspect_since <= position:
+                self.difference, self.suspect_since = None, 0
             if self.foreign_change <= mark.index:
                 self.foreign_change = 0
         elif is_comparable:

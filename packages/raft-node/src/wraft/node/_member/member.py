@@ -17,7 +17,7 @@ from msgspec.structs import asdict, replace
 
 from wraft.core import Config, Environment, InvalidConfig, Node, NodeId, Status, Storage, Transport
 from wraft.core.errors import InvalidState, Removed, Stopped
-from wraft.core.host import Advice
+from wraft.core.host import Advice, BackgroundRunner
 from wraft.core.interfaces import S_co
 from wraft.core.memory import MemoryStorage
 from wraft.core.status import CorruptState
@@ -182,6 +182,8 @@ class Member(Generic[S_co]):
         """Serves programs that are not members."""
         self.is_embedded = True
         """Whether it is part of a program, and so accepts only some of the CLI's requests."""
+        self.background: BackgroundRunner | None = None
+        """See `Environment.background`. Only `wraft run` sets it."""
         self._draft = draft
         self._state = state
         self._storage = storage
@@ -248,6 +250,7 @@ class Member(Generic[S_co]):
                     wall_clock=self._wall_clock,
                     applying=applying,
                     checks=self._checks,
+                    background=self.background,
                     advice=replace(_ADVICE, data_directory=str(self.data_directory or "")),
                 ),
             )

@@ -6,6 +6,7 @@ import asyncio
 import logging
 import os
 import signal
+import sys
 import tempfile
 from contextlib import AsyncExitStack, suppress
 from math import inf
@@ -22,6 +23,7 @@ from wraft.node._errors import WAITING_FOR_DISK, DataDirectoryRefused, ExitCode,
 from wraft.node._member.member import Member
 from wraft.node._member.network import Network
 from wraft.node._member.state_loader import load_state
+from wraft.node._process.forking import ForkRunner
 from wraft.node._process.log import log_event
 from wraft.node._service.client_server import ClientServer
 from wraft.node._service.control_socket import REQUEST_GRACE, ControlServer
@@ -95,6 +97,8 @@ async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
         metrics=metrics,
     )
     member.is_embedded = False
+    if sys.platform == "linux":
+        member.background = ForkRunner()
     async with member, AsyncExitStack() as stack:
         member.node.observe_events(shutdown.on_event)
         member.node.observe_status(shutdown.on_status)

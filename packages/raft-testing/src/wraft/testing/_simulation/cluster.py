@@ -38,6 +38,7 @@ from wraft.core.errors import JournalDamaged, Superseded
 from wraft.testing._invariants import Invariants
 from wraft.testing._invariants.base import Durable, InvariantViolated, MemberView
 from wraft.testing._invariants.clients import ClientHistory
+from wraft.testing._simulation.background import SimulatedRunner
 from wraft.testing._simulation.keeper import SimulatedKeeper
 from wraft.testing._simulation.ledgers import (
     Append,
@@ -215,6 +216,11 @@ class SimulatedCluster:
             hooks=self,
             rng=rng,
         )
+        if profile.background_work:
+            delays = self.events.rng(f"background.{name}")
+            member.background = SimulatedRunner(
+                self.schedule, delays, self.counts, profile.background_work
+            )
         member.counts_starts = bool(profile.clone_every)
         if profile.changes_programs:
             save_releases()

@@ -24,6 +24,7 @@ from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core.errors import RaftError, StateFailed
 from wraft.testing._invariants.base import InvariantViolated
 from wraft.testing._offline_storage import OfflineStorage, count_start
+from wraft.testing._simulation.background import SimulatedRunner
 from wraft.testing._simulation.ledgers import Append, Ledger
 from wraft.testing._simulation.libraries import ORIGINAL, LibraryLedger, LibraryMachine
 from wraft.testing._simulation.profiles import Profile
@@ -155,6 +156,7 @@ class SimulatedMember:
         """How many client sessions it stores: the same for all members of a cluster."""
         self.counts_starts = False
         """Its journal counts starts, as with a transport that detects clones."""
+        self.background: SimulatedRunner | None = None
         self.undetected_clone = False
         """Whether it runs from a cloned journal without knowing it."""
         self.queue_storage = SimulatedQueueStorage()
@@ -255,6 +257,7 @@ class SimulatedMember:
             clock=self.clock.now,
             wall_clock=lambda: EPOCH + wrong_by + self.clock.now(),
             pumped=self._pumped,
+            background=self.background,
         )
         return raft
 
@@ -269,6 +272,8 @@ class SimulatedMember:
         :param loses_records: the storage also loses durable records; see `SimulatedStorage.crash`
         """
         self.driver = None
+        if self.background is not None:
+            self.background.cancel()
         self._completed.clear()
         self.storage.crash(loses_records=loses_records)
         if self.queue_storage.lossy and self.queue is not None:
@@ -347,7 +352,7 @@ class SimulatedMember:
             self.driver.tick()
 
     def take_snapshot(self) -> None:
-        if self.driver is not None:
+        if self.driver is not None and not self.driver.start_snapshot():
             self.driver.request_snapshot()
 
     def submit(self, name: int, done: Callable[[Outcome | RaftError], None]) -> None:

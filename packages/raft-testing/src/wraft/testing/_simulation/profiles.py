@@ -204,6 +204,8 @@ class Profile(Struct, frozen=True, kw_only=True):
     """A crash also loses the newest changes of the queue's storage."""
     snapshot_every: float = 1.0
     """A member is asked for a snapshot."""
+    background_work: float = 0.0
+    """The mean seconds that snapshots and digests take in the background, as in `wraft run`."""
     change_members_every: float = 0.0
     """A member is asked to change the voters or learners."""
     transfer_every: float = 0.0
