@@ -384,12 +384,15 @@ class TakeSnapshot(Request[int], frozen=True):
     async def run(self, member: AnyMember, _caller: Caller) -> int:
         node = member.node
         wanted = node.status().applied_index
-        node.admin.take_snapshot(accept_replay=self.accept_replay)
+        if self.accept_replay or not node.host.start_snapshot():
+            node.admin.take_snapshot(accept_replay=self.accept_replay)
         try:
             async with asyncio.timeout(self.timeout):
                 while (status := node.status()).log.snapshot_index < wanted:
                     if status.error is not None:
                         raise Stopped(status.error)
+                    if reason := status.log.compaction_error or status.state.error:
+                        raise StateFailed(reason)
                     await asyncio.sleep(_POLL_INTERVAL)
         except TimeoutError:
             raise OutcomeUnknown(
