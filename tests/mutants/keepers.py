@@ -78,7 +78,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a repair keeps a corrupt snapshot of the same entry",
         "test_a_repair_replaces_a_corrupt_snapshot_also_with_a_crash",
-        "core/_driver/driver.py",
+        "core/_driver/snapshots.py",
         " and not is_repaired:",
         ":",
     ),
@@ -99,8 +99,8 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a member whose replay differs takes a snapshot when it stops",
         "test_a_replay_that_differs_leaves_the_stored_data_alone",
-        "core/_driver/driver.py",
-        "if self.why_unconfirmed():",
+        "core/_driver/snapshots.py",
+        "if self._why_unconfirmed():",
         "if False:",
     ),
     Mutant(

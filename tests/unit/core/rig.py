@@ -11,6 +11,7 @@ from wraft.core import Config, NodeId, Role
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.log import Restored
 from wraft.core._consensus.raft import Raft
+from wraft.core._driver.background import BackgroundRunner
 from wraft.core._driver.driver import Driver
 from wraft.core._driver.durable_queue import DurableQueue
 from wraft.core._driver.health import StateHealth
@@ -48,6 +49,7 @@ class Rig:
         state: KeyValue | None = None,
         max_clients: int = MAX_CLIENTS,
         incarnation: Incarnation | None = None,
+        background: BackgroundRunner | None = None,
     ) -> None:
         self.config = config or Config()
         self.now = 100.0
@@ -104,6 +106,7 @@ class Rig:
             clock=lambda: self.now,
             pumped=self.count,
             on_needed_peers=self.needed_peers.append,
+            background=background,
         )
 
     # --- storage and transport -----------------------------------------------------------------

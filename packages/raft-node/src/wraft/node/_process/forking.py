@@ -76,7 +76,6 @@ class ForkRunner:
                 logging.disable()
                 with suppress(OSError):  # If memory runs out, the kernel should kill the child.
                     Path("/proc/self/oom_score_adj").write_bytes(b"1000")
-                os.nice(5)
                 result = work()
                 output.setblocking(True)
                 output.sendall(len(result).to_bytes(_SIZE_BYTES))
