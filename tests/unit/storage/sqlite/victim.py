@@ -106,6 +106,9 @@ async def run(path: str, outstanding: int, when: str, count: int) -> None:
         nonlocal number
         number += 1
         storage.append(record(number), done)
+        if number % (2 * CHECKPOINT_EVERY) == 1:  # Every other checkpoint is staged, if in time.
+            content = checkpoint(number - 1 + CHECKPOINT_EVERY)
+            storage.stage_checkpoint(content[:-100], require_success)
         if number % CHECKPOINT_EVERY == 0:
             storage.checkpoint(checkpoint(number), require_success)
 

@@ -119,12 +119,18 @@ class Snapshots:
         if not data:
             self._take_instead()
             return
+        if index <= self._compaction.snapshot_index:  # `take` has overtaken it.
+            self._restart()
+            return
         self._compaction.snapshot_seconds = self._clock() - started
         taken = SnapshotTaken(index, data, keeps_trailing=not self._compaction.is_slow)
-        if self._checked(data):
-            self._finish(taken, self._background.watch_state())
-        else:
+        if not self._checked(data):
             self._is_running = False
+            return
+        finish = partial(self._finish, taken, self._background.watch_state())
+        # After an error, the storage also fails the next write, which stops this member.
+        if not self._journal.stage(data, lambda _error: self._background.call_soon(finish)):
+            finish()
 
     def _finish(self, taken: SnapshotTaken, is_current: Callable[[], bool]) -> None:
         self._is_running = False

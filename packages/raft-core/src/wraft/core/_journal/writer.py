@@ -6,7 +6,7 @@ the storage fills up and a restart has more entries to replay.
 
 from collections.abc import Callable
 from math import ceil
-from typing import Final, Protocol, TypeAlias, TypeVar
+from typing import Final, Protocol, TypeAlias, TypeVar, runtime_checkable
 from zlib import crc32
 
 from wraft.core._config import SNAPSHOT_BYTES, TRAILING_BYTES, Config
@@ -35,6 +35,12 @@ class LoadedStorage(Protocol):
         """See `Storage.checkpoint`."""
 
 
+@runtime_checkable
+class _StagingStorage(Protocol):
+    def stage_checkpoint(self, content: bytes, done: Done) -> None:
+        """See `SqliteStorage.stage_checkpoint`."""
+
+
 class JournalWriter:
     """Numbers the records and passes them to the storage."""
 
@@ -60,6 +66,13 @@ class JournalWriter:
         record = write_record(self._sequence, write)
         self.compaction.on_record(len(record))
         self._append(record, done, sync=write.sync)
+
+    def stage(self, data: bytes, done: Done) -> bool:
+        """Let the storage store a snapshot ahead of its checkpoint. Return whether it can."""
+        if not isinstance(self._storage, _StagingStorage):
+            return False
+        self._storage.stage_checkpoint(data, done)
+        return True
 
     def write_incarnation(self, term: Term, voted_for: NodeId | None, new: Incarnation) -> None:
         """Store a new incarnation, term or vote, without waiting for the write."""

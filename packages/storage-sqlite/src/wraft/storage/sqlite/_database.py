@@ -8,7 +8,7 @@ import ctypes
 import os
 import secrets
 import sqlite3
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -26,6 +26,7 @@ from wraft.storage.sqlite._journal import (
     translated,
     write_checkpoint,
 )
+from wraft.storage.sqlite._staging import StagedCheckpoint, clear_spare_tables, drop_spare_tables
 from wraft.storage.sqlite.integrity import DamageFound, check_wal, inode
 
 _WAL_LIMIT = 4 * 1024 * 1024
@@ -61,6 +62,9 @@ class Database:
         """The number of the newest record."""
         self._wal_size = 0
         """About how many bytes the WAL has grown since it was last merged."""
+        self._staged: StagedCheckpoint | None = None
+        self._steps: Iterator[int] | None = None
+        """The remaining commits of `step`."""
         with translated(path):
             if not path.exists():
                 create_journal(path, cluster_name, node_id or secrets.token_hex(8))
@@ -107,12 +111,42 @@ class Database:
         self._needs_wal = True
         self._connection.execute("UPDATE life SET running = 1 WHERE NOT running")
         self._connection.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchall()
+        self._steps = clear_spare_tables(self._connection)
 
     def write(self, checkpoint: bytes | None, records: Sequence[bytes]) -> None:
         """Write a checkpoint, if given, and then records, in one durable commit.
 
         :raises StorageError, sqlite3.Error: nothing of it is stored
         """
+        self._require_files()
+        if checkpoint is None and len(records) <= ROWS:
+            # One statement is its own transaction, without BEGIN and COMMIT.
+            insert_records(self._connection, self._last + 1, records)
+        else:
+            self._write_transaction(checkpoint, records)
+        self._last += len(records)
+        self._wal_size += _FRAME + sum(map(len, records))
+
+    def stage(self, content: bytes) -> None:
+        """Let `step` store bytes that the next checkpoint will probably contain."""
+        self._staged = StagedCheckpoint(self._connection, self._last, content)
+        self._steps = self._staged.store()
+
+    def step(self) -> bool:
+        """Make a short commit that leaves the journal as it is. Return False if none is left.
+
+        :raises StorageError, sqlite3.Error: the file cannot be written
+        """
+        if self._steps is None:
+            return False
+        self._require_files()
+        if (size := next(self._steps, None)) is None:
+            self._steps = None
+            return False
+        self._wal_size += _FRAME + size
+        return True
+
+    def _require_files(self) -> None:
         # Use `access` rather than `stat` for the WAL. Since Linux 6.13, reading a file's times
         # makes its next write store a precise timestamp, which costs some file systems an extra
         # write per commit.
@@ -121,13 +155,6 @@ class Database:
                 f"The journal {self.path} or its -wal was removed or replaced, so this member "
                 "has stopped writing. Put the files back, or start again as a new member."
             )
-        if checkpoint is None and len(records) <= ROWS:
-            # One statement is its own transaction, without BEGIN and COMMIT.
-            insert_records(self._connection, self._last + 1, records)
-        else:
-            self._write_transaction(checkpoint, records)
-        self._last += len(records)
-        self._wal_size += _FRAME + len(checkpoint or b"") + sum(map(len, records))
 
     @property
     def is_open(self) -> bool:
@@ -178,14 +205,26 @@ class Database:
         connection = self._connection
         connection.execute("BEGIN IMMEDIATE")
         try:
-            if checkpoint is not None:
-                write_checkpoint(connection, self._last, checkpoint)
-            insert_records(connection, self._last + 1, records)
+            last = self._last if checkpoint is None else self._write_checkpoint(checkpoint)
+            insert_records(connection, last + 1, records)
             connection.execute("COMMIT")
         except BaseException:
             if connection.in_transaction:
                 connection.execute("ROLLBACK")
             raise
+        self._last = last
+
+    def _write_checkpoint(self, checkpoint: bytes) -> int:
+        """Return the number after which the following records begin."""
+        staged, self._staged, self._steps = self._staged, None, None
+        if staged is None or (offset := staged.find_in(checkpoint)) is None:
+            drop_spare_tables(self._connection)
+            write_checkpoint(self._connection, self._last, checkpoint)
+            self._wal_size += len(checkpoint)
+            return self._last
+        staged.complete(checkpoint, offset)
+        self._steps = clear_spare_tables(self._connection)
+        return staged.covers
 
     def _check_wal_exists(self) -> None:
         rows = self._connection.execute("SELECT running FROM life").fetchall()

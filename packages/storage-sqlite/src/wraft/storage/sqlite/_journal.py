@@ -24,18 +24,19 @@ from wraft.core.errors import (
 )
 from wraft.storage.sqlite.integrity import DamageFound, sync_directory
 
-TABLES = """
+PART_COLUMNS = """(
+    part INTEGER PRIMARY KEY, parts INTEGER NOT NULL, covers INTEGER NOT NULL,
+    checksum INTEGER NOT NULL, content BLOB NOT NULL
+)"""
+TABLES = f"""
 CREATE TABLE member (session BLOB NOT NULL, node_id BLOB NOT NULL, checksum INTEGER NOT NULL);
 CREATE TABLE life (running INTEGER NOT NULL);
 CREATE TABLE journal (
     sequence INTEGER PRIMARY KEY, checksum INTEGER NOT NULL, record BLOB NOT NULL
 );
-CREATE TABLE checkpoint (
-    part INTEGER PRIMARY KEY, parts INTEGER NOT NULL, covers INTEGER NOT NULL,
-    checksum INTEGER NOT NULL, content BLOB NOT NULL
-);
+CREATE TABLE checkpoint {PART_COLUMNS};
 INSERT INTO life VALUES (0);
-"""
+"""  # noqa: S608  no input
 
 PART = 1024 * 1024
 """Bytes of a checkpoint per row. SQLite copies a row without letting other threads run."""
@@ -66,10 +67,18 @@ def write_checkpoint(connection: sqlite3.Connection, covers: int, content: bytes
     parts = max(1, -(-len(content) // PART))
     for part in range(parts):
         piece = view[part * PART : (part + 1) * PART]
-        checksum = _part_checksum(part, parts, covers, piece)
-        connection.execute(
-            "INSERT INTO checkpoint VALUES (?, ?, ?, ?, ?)", (part, parts, covers, checksum, piece)
-        )
+        insert_part(connection, "checkpoint", (part, parts, covers), piece)
+
+
+def insert_part(
+    connection: sqlite3.Connection,
+    table: str,
+    numbers: tuple[int, int, int],
+    content: bytes | memoryview,
+) -> None:
+    """Add a part of a checkpoint. `numbers` are the first three columns."""
+    row = *numbers, _part_checksum(*numbers, content), content
+    connection.execute(f"INSERT INTO {table} VALUES (?, ?, ?, ?, ?)", row)  # noqa: S608  our own names
 
 
 def read_journal(connection: sqlite3.Connection) -> tuple[Journal, int]:

@@ -30,6 +30,8 @@ class Job(Struct, frozen=True, gc=False):
     content: bytes
     done: Done
     is_checkpoint: bool = False
+    is_staged: bool = False
+    """Whether it is neither, but only part of a later checkpoint."""
 
 
 class SqliteStorage:
@@ -103,6 +105,14 @@ class SqliteStorage:
     def checkpoint(self, record: bytes, done: Done) -> None:
         """Replace the whole journal with one record. Calls `done` as `append` does."""
         self._put(Job(record, done, is_checkpoint=True))
+
+    def stage_checkpoint(self, content: bytes, done: Done) -> None:
+        """Store bytes that the next checkpoint will contain, so that it delays appends less.
+
+        The journal does not change, and later writes do not wait. `done` is called in the event
+        loop when there is no reason to delay that checkpoint any longer, or with an error.
+        """
+        self._put(Job(content, done, is_staged=True))
 
     def free_space(self) -> int:
         """Return the free disk space in bytes.
@@ -180,6 +190,8 @@ class Writer:
         """The first error. Every later job fails with it."""
         self._new: deque[Job] = deque()
         """Jobs that are not started yet."""
+        self._staging: list[Done] = []
+        """What to call when the database has no more steps to make."""
         self._queue: SimpleQueue[Job | None] = SimpleQueue()
         # A daemon thread, because exiting without `close` counts as a crash and must not hang.
         self._thread = threading.Thread(target=self._run, name="wraft-storage-sqlite", daemon=True)
@@ -240,7 +252,26 @@ class Writer:
         except Exception as error:  # noqa: BLE001  each `done` receives it
             self._error = storage_error(error, self._database.path)
         while self._write_next():
-            pass
+            while self._step() and self._queue.empty():
+                pass
+        self._end_staging()
+
+    def _step(self) -> bool:
+        """Make one of the commits that can wait. Return whether there may be more."""
+        try:
+            if self._error is None and self._database.step():
+                if self._database.is_wal_long:
+                    self._database.merge_wal()
+                return True
+        except Exception as error:  # noqa: BLE001  each `done` receives it
+            self._error = storage_error(error, self._database.path)
+        self._end_staging()
+        return False
+
+    def _end_staging(self) -> None:
+        if self._staging:
+            dones, self._staging = self._staging, []
+            self._call_in_loop(call_each, dones, self._error)
 
     def _write_next(self) -> bool:
         """Wait for jobs and write them in one commit. Return whether there may be more.
@@ -252,6 +283,8 @@ class Writer:
         records: list[bytes] = []
         dones: list[Done] = []
         while (job := self._queue.get()) is not None:
+            if job.is_staged:
+                break
             dones.append(job.done)
             if job.is_checkpoint:
                 # It replaces the records before it, so they need not be written.
@@ -270,6 +303,9 @@ class Writer:
             self._call_in_loop(call_each, dones, self._error)
             if self._database.is_wal_long:
                 self._database.merge_wal()
+        if job is not None and job.is_staged:
+            self._staging.append(job.done)
+            self._database.stage(job.content)
         return job is not None
 
     def _call_in_loop(self, callback: Callable[..., None], *arguments: object) -> None:
