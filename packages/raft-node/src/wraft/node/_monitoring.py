@@ -168,7 +168,7 @@ class _MeasuredStorage:
         self._written = written
         self.load = storage.load
         self.close = storage.close
-        methods = ("drop_last", "free_space", "can_store_checkpoint")
+        methods = ("drop_last", "free_space", "can_store_checkpoint", "stage_checkpoint")
         for optional in (*methods, "is_transient", "is_volatile"):
             if hasattr(storage, optional):
                 setattr(self, optional, getattr(storage, optional))
