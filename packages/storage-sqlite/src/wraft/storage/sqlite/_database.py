@@ -26,7 +26,12 @@ from wraft.storage.sqlite._journal import (
     translated,
     write_checkpoint,
 )
-from wraft.storage.sqlite._staging import StagedCheckpoint, clear_spare_tables, drop_spare_tables
+from wraft.storage.sqlite._staging import (
+    StagedCheckpoint,
+    clear_spare_tables,
+    drop_spare_tables,
+    spare_tables,
+)
 from wraft.storage.sqlite.integrity import DamageFound, check_wal, inode
 
 _WAL_LIMIT = 4 * 1024 * 1024
@@ -111,7 +116,8 @@ class Database:
         self._needs_wal = True
         self._connection.execute("UPDATE life SET running = 1 WHERE NOT running")
         self._connection.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchall()
-        self._steps = clear_spare_tables(self._connection)
+        if spare_tables(self._connection):
+            self._steps = clear_spare_tables(self._connection)
 
     def write(self, checkpoint: bytes | None, records: Sequence[bytes]) -> None:
         """Write a checkpoint, if given, and then records, in one durable commit.

@@ -67,10 +67,15 @@ class StagedCheckpoint:
         insert_part(self._connection, "staged", (part, self._parts, self.covers), content)
 
 
+def spare_tables(connection: sqlite3.Connection) -> list[str]:
+    """Return the tables that staging has left in the file."""
+    rows = connection.execute("SELECT name FROM sqlite_master").fetchall()
+    return [name for (name,) in rows if name in _SPARE_TABLES]
+
+
 def clear_spare_tables(connection: sqlite3.Connection) -> Iterator[int]:
     """Remove the tables that no reader uses, in steps like those of `StagedCheckpoint.store`."""
-    tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master").fetchall()}
-    for table in tables.intersection(_SPARE_TABLES):
+    for table in spare_tables(connection):
         some = f"SELECT part FROM {table} LIMIT 4"  # noqa: S608  our own names
         while connection.execute(f"DELETE FROM {table} WHERE part IN ({some})").rowcount:  # noqa: S608  likewise
             yield 0
@@ -80,5 +85,5 @@ def clear_spare_tables(connection: sqlite3.Connection) -> Iterator[int]:
 
 def drop_spare_tables(connection: sqlite3.Connection) -> None:
     """Free their space immediately."""
-    for table in _SPARE_TABLES:
-        connection.execute(f"DROP TABLE IF EXISTS {table}")
+    for table in spare_tables(connection):
+        connection.execute(f"DROP TABLE {table}")
