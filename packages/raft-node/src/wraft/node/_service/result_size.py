@@ -60,7 +60,9 @@ def _has_few_values(result: object, limit: int) -> bool:
         column = [*values]
         kinds = {*map(type, column)}
         for kind in kinds - _SCALARS:
-            same = column if len(kinds) == 1 else [item for item in column if type(item) is kind]
+            same: list[Any] = column
+            if len(kinds) > 1:
+                same = [item for item in column if type(item) is kind]
             parts: list[Iterable[Any]]
             if kind in _COLLECTIONS:
                 count += sum(map(len, same))

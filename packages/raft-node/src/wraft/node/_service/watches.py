@@ -168,7 +168,8 @@ class Watches:
             token = self._tokens[token_id] = _Token()
         if (group := token.groups.get(watched)) is None:
             group = token.groups[watched] = _Group()
-        group.waiting[future := asyncio.get_running_loop().create_future()] = seen
+        future: asyncio.Future[bytes | Exception | None] = asyncio.Future()
+        group.waiting[future] = seen
         group.known = None
         self._make_due(token, watched, group)
         try:

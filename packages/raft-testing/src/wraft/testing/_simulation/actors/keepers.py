@@ -52,7 +52,7 @@ class Keepers(Actor):
         limit = max(1, len(encode(member.ledger)) + rng.randint(-5, 30))
         self._cluster.record("keeper limit", name, limit)
         for keeper in member.driver.raft.configuration.keepers:
-            member.driver.on_keeper_limit(keeper, limit)
+            member.driver.on_keeper_limit(keeper, limit, limit)
 
     def _intact(self) -> list[NodeId]:
         return [name for name in self._cluster.keepers if name not in self._cluster.retired]
