@@ -45,11 +45,12 @@ async def test_prometheus_can_read_the_metrics_of_a_member() -> None:
         await member.init(alone=True)
         for value in "xyz":
             await node.propose(KeyValue.put("k", value))
+        committed = node.status().commit_index  # A mark may follow during the request.
         status, body = await fetch(port, b"GET /metrics HTTP/1.1")
         assert status == "HTTP/1.1 200 OK"
         values = dict(line.rsplit(" ", 1) for line in body.splitlines() if line[0] != "#")
         assert float(values['raft_term{node="a"}']) == node.status().term
-        assert float(values['raft_commit_index{node="a"}']) == node.status().commit_index
+        assert committed <= float(values['raft_commit_index{node="a"}']) <= committed + 1
         assert values['raft_leader{node="a"}'] == "1.0"
         assert values['raft_halted{node="a"}'] == "0.0"
         assert f'raft_cluster_info{{cluster_id="{node.status().cluster}",node="a"}}' in values

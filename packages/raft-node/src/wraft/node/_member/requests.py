@@ -26,6 +26,7 @@ from wraft.core import (
     Status,
     Stopped,
 )
+from wraft.core.errors import StateFailed
 from wraft.core.unstable import (
     Count,
     describe_fault_tolerance,

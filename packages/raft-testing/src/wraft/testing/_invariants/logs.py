@@ -2,9 +2,13 @@
 
 from collections.abc import Sequence
 
+from msgspec import DecodeError
+from msgspec.structs import replace
+
 from wraft.core import NodeId, Role
 from wraft.core._consensus.effects import Checkpoint, Output, Write
 from wraft.core._consensus.log import Snapshot
+from wraft.core._state_machine.state_machine import _decode_snapshot, _encode
 from wraft.core._types import Entry, Index, Term, generation_of
 from wraft.core._wire.messages import AppendReply, Message, SnapshotReply
 from wraft.testing._invariants.base import Durable, Invariant, Members, MemberView
@@ -333,7 +337,20 @@ class StateMachineSafety(Invariant):
     def _compare_snapshot(self, member: MemberView, snapshot: Snapshot) -> None:
         place = (generation_of(member.term), snapshot.index)
         known = self._snapshots.setdefault(place, snapshot)
-        if known is not snapshot and known != snapshot and self.compares_snapshots:
+        if known is snapshot or known == snapshot or not self.compares_snapshots:
+            return
+        if _replicated_part(known) != _replicated_part(snapshot):
             raise self.fail(
                 f"{member.node_id} has another snapshot of entry {snapshot.index} than the rest"
             )
+
+
+def _replicated_part(snapshot: Snapshot) -> Snapshot:
+    """Leave out which digest its member checked last, which depends on how it batched entries."""
+    try:
+        stored = _decode_snapshot(snapshot.data)
+    except DecodeError:
+        return snapshot
+    if stored.evidence is not None:
+        stored.evidence.digested = 0
+    return replace(snapshot, data=_encode(stored))
