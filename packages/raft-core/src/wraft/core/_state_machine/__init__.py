@@ -8,7 +8,6 @@ matter only with timers (`timeline`), at the `quota`, or during an update (`swit
 Nothing here knows the algorithm.
 """
 
-from importlib import import_module
 from typing import TYPE_CHECKING
 
 from wraft.core._state_machine.sessions import (
@@ -40,9 +39,17 @@ else:
     def __getattr__(name: str) -> object:
         """Import lazily, because a client needs only `sessions`."""
         if name in __all__:
-            for module in "evidence", "observers", "timeline", "quota", "state_machine":
-                if name in (names := vars(import_module(f"{__name__}.{module}"))):
-                    return names[name]
+            from wraft.core._state_machine import (  # noqa: PLC0415  see above
+                evidence,
+                observers,
+                quota,
+                state_machine,
+                timeline,
+            )
+
+            for module in evidence, observers, timeline, quota, state_machine:
+                if name in vars(module):
+                    return vars(module)[name]
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
 
 
