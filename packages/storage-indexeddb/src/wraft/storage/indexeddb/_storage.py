@@ -420,7 +420,7 @@ _decode = MsgpackDecoder(SyncedData).decode
 class SyncedRecordStore:
     """Stores the newest synced record in the database `name`, which is created if necessary.
 
-    It complements a journal that may lose its last few seconds. It holds the newest record that
+    It complements a journal that may lose its last minute. It holds the newest record that
     must not be lost (a term or a vote) and the number of the member's last incarnation. If the
     journal has a marker that this incarnation shut down cleanly, the journal has lost nothing.
     Internally, it is a journal that consists of just a checkpoint.

@@ -1,7 +1,7 @@
 """`LocalStorage`: a fast, lossy storage that detects when it has lost records.
 
-The journal is in local storage, where a write takes microseconds but a browser crash loses the last
-few seconds. A `SyncedRecordStore` in IndexedDB keeps two things on disk: the newest synced record
+The journal is in local storage, where a write takes microseconds but a browser crash loses up to
+a minute. A `SyncedRecordStore` in IndexedDB keeps two things on disk: the newest synced record
 (a term or a vote), and the number of the last incarnation. A clean shutdown writes that number to
 local storage as a marker, after all records. If the next `load` finds the marker, no record was
 lost. Otherwise some may be missing, which `Journal.unclean_shutdown` reports.

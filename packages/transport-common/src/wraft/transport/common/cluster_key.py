@@ -55,7 +55,7 @@ class Durability(StrEnum):
     DISK = "disk"
     """On disk, in IndexedDB. No acknowledged entry is lost if the browser is killed."""
     BROWSER = "browser"
-    """In localStorage, which is faster. If the browser is killed, the last few seconds may be lost.
+    """In localStorage, which is faster. If the browser is killed, up to a minute may be lost.
     The window detects this and recovers from the majority (`docs/explanation/durability.md`)."""
 
 

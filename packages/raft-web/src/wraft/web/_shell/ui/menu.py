@@ -289,7 +289,7 @@ _INTRODUCER: Final = {
 
 _DURABILITY: Final = {
     Durability.DISK: "on disk: a browser crash loses nothing",
-    Durability.BROWSER: "in the browser: a crash loses the last seconds",
+    Durability.BROWSER: "in the browser: a crash loses up to a minute",
 }
 
 

@@ -57,7 +57,7 @@ _DURABILITIES: Final = {
     Durability.DISK: ("When it is on the disk", "A browser crash loses nothing."),
     Durability.BROWSER: (
         "When the browser has it",
-        "Faster. If most devices crash together, the last seconds can be lost.",
+        "Faster. If most devices crash together, the last minute can be lost.",
     ),
 }
 
