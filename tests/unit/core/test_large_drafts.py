@@ -7,7 +7,7 @@ import pytest
 from msgspec import Struct
 
 from tests.waiting import eventually
-from wraft.core import CommandFailed, Node, Refused, Stopped, command
+from wraft.core import CommandFailed, Node, RaftError, Refused, Stopped, command
 from wraft.core._state_machine import (
     SessionCommands,
     StateMachine,
@@ -42,7 +42,16 @@ class EditedNotes(Notes):
     author: str = "unknown"
 
 
-EditedNotes.__name__ = EditedNotes.__qualname__ = "Notes"
+class CorrectedNotes(Notes):
+    @command
+    def rename(self, title: str | None) -> None:
+        if title is None:
+            raise Refused("A title is required.")
+        self.title = title
+
+
+for kind in EditedNotes, CorrectedNotes:
+    kind.__name__ = kind.__qualname__ = "Notes"
 
 
 async def grow(node: Node[Notes]) -> None:
@@ -135,6 +144,26 @@ async def test_a_bad_value_loses_nothing_through_an_edit(is_killed: bool) -> Non
         await edited.admin.backup()
     async with Node(EditedNotes(), storage=storage, draft=True) as edited:
         assert edited.state == EditedNotes([0] * 20_000, "repaired")
+
+
+async def test_an_edit_cannot_undo_the_write_that_stored_a_bad_value(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    storage = MemoryStorage()
+    async with Node(Notes(), storage=storage, draft=True) as node:
+        await grow(node)
+        await node.propose(Notes.rename(None))
+    assert "First replace it with a command" in caplog.text
+    for _ in range(2):
+        async with Node(CorrectedNotes(), storage=storage, draft=True) as edited:
+            with pytest.raises(RaftError, match="undo the edit, replace that value"):
+                await edited.read(lambda notes: notes.title)
+
+    async with Node(Notes(), storage=storage, draft=True) as node:
+        assert await node.read(lambda notes: str(notes.title)) == "None"
+        await node.propose(Notes.rename("repaired"))
+    async with Node(CorrectedNotes(), storage=storage, draft=True) as edited:
+        assert await edited.read(lambda notes: notes.title) == "repaired"
 
 
 async def test_a_large_draft_limits_nesting_as_a_real_cluster_does() -> None:

@@ -166,7 +166,7 @@ def test_the_client_tells_a_stopped_member_from_a_missing_one(tmp_path: Path) ->
     assert caught.value.code == ExitCode.NOT_RUNNING
     identity = MemberFile(node_id="a", cluster_name="s", state="m:S")
     (tmp_path / "member.json").write_bytes(msgspec.json.encode(identity))
-    with pytest.raises(RequestFailed, match="is not running: `wraft run --data"):
+    with pytest.raises(RequestFailed, match="is not running: start it with its usual `wraft run`"):
         call_member(LocalConnector(tmp_path), GetStatus())
 
 

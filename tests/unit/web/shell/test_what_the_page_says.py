@@ -25,6 +25,7 @@ from wraft.web._shell.model.ownership import Ownership
 from wraft.web._shell.page.urls import find_owner_secret, parse_fragment
 from wraft.web._shell.storage.catalogue import last_bookmark
 from wraft.web._shell.storage.data_file import encode_file
+from wraft.web._shell.storage.durable_area import REDO_LOG, STAMP
 from wraft.web._shell.storage.pending_changes import PendingChangeStore
 from wraft.web._shell.ui import overview
 from wraft.web.app import PageOptions
@@ -148,7 +149,8 @@ async def test_a_list_is_deleted_with_its_old_links(
     other_tab.clear()
     await ask_to_delete(ann, button)
     await confirm(ann)
-    assert (list(ann.area.items), ann.databases.stored) == (["raft-person"], {})
+    assert [key for key in ann.area.items if not key.startswith(STAMP)] == ["raft-person"]
+    assert list(ann.databases.stored) == [REDO_LOG]
 
 
 async def test_a_list_that_only_claims_to_be_newer_does_not_take_the_older_with_it(

@@ -111,7 +111,7 @@ def _describe_missing_member(directory: Path, error: OSError) -> str:
         return f"the member in {directory} is not running: start `wraft dev`, or see its output"
     if read_identity(directory) is None:
         return f"{directory} has no member yet: `wraft run --data {directory}` creates one"
-    return f"the member in {directory} is not running: `wraft run --data {directory}` starts it"
+    return f"the member in {directory} is not running: start it with its usual `wraft run` command"
 
 
 class ControlServer:
