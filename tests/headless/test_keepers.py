@@ -6,7 +6,6 @@ import json
 import shutil
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from itertools import count
 from pathlib import Path
 from random import Random
 from urllib.request import urlopen
@@ -205,19 +204,17 @@ def test_a_full_copy_is_shown_and_can_be_backed_up(processes: Processes, tmp_pat
     processes.start_keeper("--keep-copy-bytes", "100000")
     ann = processes.start_member("ann")
     ann.run("init")
-    ann.run("put", "delayed", "x" * 190_000, "--timeout", "60")
-    numbers = count()
+    ann.run("put", "large", "x" * 90_000)
 
-    def write_is_refused() -> bool:
-        """A write can also fail because the machine is slow."""
-        write = ann.call("put", f"k{next(numbers)}", "x" * 190_000, "--timeout", "2")
-        return write.code != ExitCode.DONE and "rejected the request" in ann.call("status").out
-
-    wait_until(write_is_refused)
+    refused = ann.call("put", "more", "x" * 90_000, "--timeout", "60")
+    assert refused.code != ExitCode.DONE
+    assert "Delete something" in refused.error
     assert int(json.loads(ann.run("state", "--local"))["revision"]) == 1
-    assert ann.call("status").code != ExitCode.DONE
-    assert "that keeper's log and limits" in ann.call("doctor").out
+    wait_until(lambda: "--keep-copy-bytes" in ann.call("doctor").out)
     ann.run("backup", tmp_path / "backup")
+
+    ann.run("delete", "large", "--timeout", "60")
+    ann.run("put", "more", "x" * 90_000)
 
 
 @pytest.mark.nightly

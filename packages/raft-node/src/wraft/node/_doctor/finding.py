@@ -169,6 +169,8 @@ def check_values(status: Status) -> Iterator[Finding]:
 def check_size(status: Status) -> Iterator[Finding]:
     """Check the quota, and whether log compaction is working."""
     advice = "Delete data, or restart each member with a larger --quota."
+    if status.quota.is_keeper_limit:
+        advice = "Delete data, or give the keepers more space or a larger --keep-copy-bytes."
     yield Finding("quota", f"The state uses {status.quota}.", advice if status.quota.alarm else "")
     if status.log.compaction_error is not None and not status.state.unstorable:
         yield Finding(
