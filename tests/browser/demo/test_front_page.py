@@ -90,8 +90,13 @@ def test_each_suggestion_is_confirmed_once_it_has_happened(demo: Demo, server: S
     second.expect_saved("milk", seat, "tea")
     # It has replayed its log. A retry or another election can push the refusal out of both panels.
     replayed, original = (window.panel.locator("tbody tr") for window in (second, last))
-    expect(replayed).to_have_count(4)
-    wait_until(lambda: replayed.all_text_contents() == original.all_text_contents())
+
+    def has_same_end() -> bool:
+        """A member that was slow keeps no entries before its snapshot, so it may show fewer."""
+        rows = replayed.all_text_contents()
+        return bool(rows) and rows == original.all_text_contents()[-len(rows) :]
+
+    wait_until(has_same_end)
 
     leader.press("Reopen")
     demo.expect_connected()
