@@ -10,7 +10,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
-from playwright.sync_api import BrowserContext, Route, expect
+from playwright.sync_api import BrowserContext, Locator, Route, expect
 
 from tests.browser.accessible import SHAPES, violations
 from tests.browser.cluster.window import Window
@@ -47,6 +47,12 @@ def demo(browser_with_workers: BrowserContext, server: Server) -> Demo:
     demo = Demo(browser_with_workers.new_page(), server.url)
     demo.expect_connected()
     return demo
+
+
+def shows_end_of_log(panel: Locator, original: Locator) -> bool:
+    """A member may keep no entries from before its snapshot, and then shows fewer."""
+    rows, all_rows = (side.locator("tbody tr").all_text_contents() for side in (panel, original))
+    return bool(rows) and rows == all_rows[-len(rows) :]
 
 
 @pytest.mark.both
@@ -89,14 +95,7 @@ def test_each_suggestion_is_confirmed_once_it_has_happened(demo: Demo, server: S
     demo.expect_confirmed(*SUGGESTIONS[:5])
     second.expect_saved("milk", seat, "tea")
     # It has replayed its log. A retry or another election can push the refusal out of both panels.
-    replayed, original = (window.panel.locator("tbody tr") for window in (second, last))
-
-    def has_same_end() -> bool:
-        """A member that was slow keeps no entries before its snapshot, so it may show fewer."""
-        rows = replayed.all_text_contents()
-        return bool(rows) and rows == original.all_text_contents()[-len(rows) :]
-
-    wait_until(has_same_end)
+    wait_until(lambda: shows_end_of_log(second.panel, last.panel))
 
     leader.press("Reopen")
     demo.expect_connected()
