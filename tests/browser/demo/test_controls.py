@@ -105,6 +105,7 @@ def use_the_list(demo: Demo, mouse: Mouse) -> None:
         demo.windows[0].add("bread")  # A phone shows only the next suggestion.
         mouse.press("Take the last seat")
         refused = demo.refused_window()
+        mouse.click(refused.app.get_by_test_id("show-refused"))
         mouse.click(refused.app.get_by_role("button", name=choice))
         expect(refused.app.locator("li.failed")).to_have_count(0)
 
