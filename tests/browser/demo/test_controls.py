@@ -64,6 +64,7 @@ def mouse(request: pytest.FixtureRequest, context: BrowserContext) -> Mouse:
     return Mouse(page)
 
 
+@pytest.mark.timeout(900)  # It starts about twenty pages, which takes minutes on a busy machine.
 def test_every_visible_control_can_be_clicked(mouse: Mouse, server: Server) -> None:
     demo = Demo(mouse.page, server.url)
     demo.expect_connected()
