@@ -1,0 +1,138 @@
+"""The language of this page, and the lookup of messages in it.
+
+A page has one language from its start to its end, so that is a global, as in `gettext`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from functools import cache
+from typing import Final, Literal
+
+import msgspec
+
+from wraft.web._i18n.catalogue import (
+    NOUN,
+    NOUN_GENDER,
+    NOUN_PLURAL,
+    STATE,
+    Catalogue,
+    Noun,
+    values_in,
+)
+
+DEFAULT_NOUN: Final = "document"
+
+_ISOLATE: Final = "\N{FIRST STRONG ISOLATE}{}\N{POP DIRECTIONAL ISOLATE}"
+"""Keeps a left-to-right name from reordering the right-to-left sentence around it."""
+
+
+class Language(msgspec.Struct, frozen=True):
+    """One of an app's languages. A page downloads it as JSON."""
+
+    tag: str = ""
+    """As in HTML's `lang`; "" if the app declares no language."""
+    direction: Literal["ltr", "rtl"] = "ltr"
+    shell: Catalogue = Catalogue()
+    app: Catalogue = Catalogue()
+    """Separate from `shell`, because one English word can have several translations."""
+
+    def noun(self, word: str) -> Noun:
+        """Return the forms of an app's noun, or else those of a general one."""
+        for catalogue, known in (self.app, word), (self.shell, DEFAULT_NOUN):
+            if singular := catalogue.forms(NOUN, known):
+                plural = catalogue.forms(NOUN_PLURAL, known) or singular
+                gender = catalogue.forms(NOUN_GENDER, known) or ("",)
+                return Noun(singular[0], plural[0], gender[0])
+        return Noun(word, f"{word}s")
+
+    def fill(self, template: str, values: Mapping[str, object]) -> str:
+        """Replace the placeholders of a message. Without values, braces are ordinary text."""
+        if not values:
+            return template
+        return template.format_map({name: self._shown(value) for name, value in values.items()})
+
+    def _shown(self, value: object) -> object:
+        if isinstance(value, str) and self.direction == "rtl":
+            return _ISOLATE.format(value)
+        return value
+
+
+_current = Language()
+
+
+def current() -> Language:
+    """Return the language of this page."""
+    return _current
+
+
+def use(language: Language) -> None:
+    """Set the language of this page. Call it before anything is drawn."""
+    global _current  # noqa: PLW0603
+    _current = language
+
+
+class Domain:
+    """Translates the messages of the shell, or those of the app.
+
+    In the shell's, the value `noun` is the app's setting. It fills `{noun}` and `{nouns}`.
+    """
+
+    def __init__(self, *, is_shell: bool) -> None:
+        self._is_shell = is_shell
+
+    def gettext(self, message: str, /, **values: object) -> str:
+        """Translate a message, and fill its placeholders."""
+        return self.pgettext("", message, **values)
+
+    def pgettext(self, context: str, message: str, /, **values: object) -> str:
+        """Translate a message that needs a context to tell it from an equal one."""
+        forms = self._catalogue().forms(context, message)
+        return self._fill(forms[0] if forms else message, values)
+
+    def ngettext(self, singular: str, plural: str, n: int, /, **values: object) -> str:
+        """Translate the form for `n`, which also fills `{n}`."""
+        catalogue = self._catalogue()
+        if forms := catalogue.forms("", singular):
+            template = forms[min(_plural_rule(catalogue.plural)(n), len(forms) - 1)]
+        else:
+            template = singular if n == 1 else plural
+        return self._fill(template, {"n": n, **values})
+
+    def _catalogue(self) -> Catalogue:
+        return _current.shell if self._is_shell else _current.app
+
+    def _fill(self, template: str, values: dict[str, object]) -> str:
+        if self._is_shell and isinstance(word := values.get("noun"), str):
+            noun = _current.noun(word)
+            values |= {"noun": noun, "nouns": noun.plural}
+        return _current.fill(template, values)
+
+
+SHELL: Final = Domain(is_shell=True)
+APP: Final = Domain(is_shell=False)
+
+
+@cache
+def _plural_rule(expression: str) -> Callable[[int], int]:
+    from gettext import c2py  # noqa: PLC0415  (an English page does not need it)
+
+    return c2py(expression)
+
+
+def localize(text: str) -> str:
+    """Translate a finished text that a State has made. An unknown one is returned unchanged.
+
+    The State cannot translate, because all members must compute the same text. So this finds the
+    message that the text was made from: the longest one that matches.
+    """
+    matches = [
+        (len(text) - sum(map(len, values.values())), forms[0], values)
+        for catalogue in (_current.app, _current.shell)
+        for template, forms in catalogue.messages.get(STATE, {}).items()
+        if (values := values_in(text, template)) is not None
+    ]
+    if not matches:
+        return text
+    _, translation, values = max(matches, key=lambda match: match[0])
+    return _current.fill(translation, values) if values else translation.format()
