@@ -237,7 +237,11 @@ async def test_a_change_outside_a_command_fails_the_test(tmp_path: Path) -> None
         await change()
 
 
-async def test_a_killed_member_replays_its_log_and_a_stopped_one_does_not(tmp_path: Path) -> None:
+async def test_a_killed_member_replays_its_log_and_a_stopped_one_does_not(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # On a busy machine, one command can take long enough to be worth a snapshot.
+    monkeypatch.setattr("wraft.core._journal.writer._SLOW_SECONDS_PER_BYTE", 1)
     async with LocalCluster(Counter, directory=tmp_path) as cluster:
         await cluster.leader.propose(1)
         await cluster.wait_until_equal()
