@@ -66,7 +66,9 @@ def test_a_bad_file_gets_a_sentence_and_changes_nothing(
         return json.dumps({"app": app, "release": 0, "state": state}).encode()
 
     for content, sentence in (
-        (b"\x89PNG\xff\x00", "was not saved by this page"),
+        (b"\x89PNG\xff\x00", "is not UTF-8 text"),
+        (b"", "“list.json” was not opened. This file is empty."),
+        (b'\xef\xbb\xbf{"app": "todo",}', "line 1, column 16"),
         (saved("booking"), "belongs to another app, “booking”"),
         (b"[" * 100_000, "was not saved by this page"),
         (saved("todo", todos=5, name=""), "is damaged"),

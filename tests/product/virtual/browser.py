@@ -348,7 +348,7 @@ class VirtualDevice(Machine):
 
     async def upload(self, text: str) -> None:
         file = Js(name="saved.json", size=len(text), text=lambda: asyncio.sleep(0, text))
-        event = Js(target=Js(files=Js(item=lambda _: file)))
+        event = Js(target=Js(files=Js(length=1, item=lambda _: file)))
         self._fire(self.pages[-1].regions["overview"].file_input, "change", None, event)
 
     async def set_frozen(self, *, frozen: bool) -> None:

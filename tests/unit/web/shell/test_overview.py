@@ -15,6 +15,7 @@ from wraft.core._state_machine.timeline import Contents, Timeline
 from wraft.core.errors import StorageInUse
 from wraft.transport.common import Durability, Kind, new_key
 from wraft.transport.common.cluster_key import durability_of, kind_of
+from wraft.web._shell.storage import data_file
 from wraft.web._shell.storage.cluster_store import ClusterStore
 from wraft.web._shell.storage.data_file import encode_file
 from wraft.web._shell.storage.durable_area import REDO_LOG, STAMP
@@ -114,6 +115,44 @@ async def test_a_file_opens_as_the_kind_that_saved_it(opened: Opened, kind: Kind
     text = encode_file("counter", Contents(opened.browser.app.make_state(), Timeline()), kind)
     await opened.overview._open_file(Mock(size=len(text), text=AsyncMock(return_value=text)))
     assert [kind_of(key) for key, _ in opened.entered] == [kind]
+
+
+async def choose(opened: Opened, note: bytes = b"") -> None:
+    """Open a saved file that has these bytes in an extra field."""
+    text = encode_file("counter", Contents(opened.browser.app.make_state(), Timeline()))
+    data = text.encode().replace(b"{", b'{"note": "%b",' % note, 1)
+    file = SimpleNamespace(
+        name="March.json",
+        size=len(data),
+        text=AsyncMock(return_value=data.decode(errors="replace")),
+        arrayBuffer=AsyncMock(return_value=SimpleNamespace(to_bytes=lambda: data)),
+    )
+    await opened.overview._open_file(file)
+
+
+async def test_a_file_in_another_encoding_is_refused_by_name(opened: Opened) -> None:
+    await choose(opened, "Café crème".encode("cp1252"))
+    [message] = opened.messages
+    assert "“March.json”" in message
+    assert "save it as UTF-8" in message
+    assert not opened.entered
+
+
+async def test_a_file_may_contain_the_replacement_character(opened: Opened) -> None:
+    await choose(opened, "Caf\N{REPLACEMENT CHARACTER}".encode())
+    assert opened.entered
+
+
+async def test_the_quota_limits_the_state_in_a_file_and_not_its_text(
+    opened: Opened, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(data_file, "_MAX_STATE_BYTES", 1)
+    await choose(opened)
+    assert "too large" in opened.messages[0]
+    assert not opened.entered
+    monkeypatch.setattr(data_file, "_MAX_STATE_BYTES", 1000)
+    await choose(opened, b"x" * 2000)
+    assert opened.entered
 
 
 @pytest.mark.parametrize("link", [KEY, f"http://a.localhost/counter/#{KEY}/active"])

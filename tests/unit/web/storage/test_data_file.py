@@ -12,7 +12,7 @@ from msgspec import Struct
 from booking.state import Plan, Slot
 from wraft.core._state_machine.timeline import Contents, Timeline
 from wraft.core.unstable import releases_of
-from wraft.web._shell.storage.data_file import BadFile, decode_file, encode_file
+from wraft.web._shell.storage.data_file import BadFile, decode_file, encode_file, file_name
 
 
 class Todo(Struct):
@@ -93,17 +93,25 @@ releases_of(TodoState).number = releases_of(Migrated).number = 2
 
 
 @pytest.mark.parametrize("number", [0.5, inf], ids=["state", "snapshot"])
-def test_a_file_with_a_renamed_field_is_refused_or_migrated(number: float) -> None:
+def test_a_file_with_a_renamed_field_is_refused_or_migrated(
+    number: float, caplog: pytest.LogCaptureFixture
+) -> None:
     text = encode_file("app", Contents(Numbers([number]), Timeline()))
-    with pytest.raises(BadFile, match=r"does not fit .* Renamed has no field `values`"):
+    with pytest.raises(BadFile, match="does not fit") as raised:
         decode_file(text, "app", Renamed())
+    assert "migrate" not in str(raised.value)
+    assert "Renamed has no field `values`" in caplog.text
     assert decode_file(text, "app", Migrated()).state == Migrated([number])
 
 
 @pytest.mark.parametrize(
     "text, sentence",
     [
-        ("", "not saved by this page"),
+        ("", "is empty"),
+        (" \r\n", "is empty"),
+        ("milk, bread", "not saved by this page"),
+        ('{\r\n "app": "é",}', "line 2, column 13"),
+        ('{"app": "todo", "release": 2,\n"state": {"name": "é",}}', "line 2, column 23"),
         ("\ud800", "not saved by this page"),
         ('{"name": "other"}', "not saved by this page"),
         (file()[:-5], "a part of it is missing"),
@@ -129,3 +137,16 @@ def test_another_file_gets_a_short_sentence(text: str, sentence: str) -> None:
     with pytest.raises(BadFile, match=sentence) as raised:
         decode_file(text, "todo", TodoState())
     assert len(str(raised.value)) < 200
+
+
+@pytest.mark.parametrize(
+    "title, name",
+    [
+        ("खरीदारी", "खरीदारी.json"),
+        ("Cafe\u0301 / ซื้อของ", "Cafe\u0301-ซื้อของ.json"),
+        ("❤\ufe0f Our list", "Our-list.json"),
+        ("../", "data.json"),
+    ],
+)
+def test_a_file_is_named_after_the_words_of_the_title(title: str, name: str) -> None:
+    assert file_name(title) == name

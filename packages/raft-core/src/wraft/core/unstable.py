@@ -21,6 +21,7 @@ from wraft.core._commands.codec import Codec
 from wraft.core._commands.defaults import changed_defaults, with_defaults
 from wraft.core._commands.methods import Guess, Method, NotOptimistic, commands_of, queries_of
 from wraft.core._commands.outcomes import Outcome, command_failure, encode_failure
+from wraft.core._config import DEFAULT_QUOTA
 from wraft.core._release.catalog import declare_fingerprint, releases_of
 from wraft.core._release.conversion import Converter
 from wraft.core._sources import RELEASES

@@ -34,7 +34,7 @@ from wraft.web._shell.storage.cluster_store import (
     has_data,
     is_partly_unreadable,
 )
-from wraft.web._shell.storage.data_file import decode_file, encode_file
+from wraft.web._shell.storage.data_file import decode_file, encode_file, require_within_quota
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status
@@ -81,6 +81,7 @@ async def open_copy(text: str, new: ClusterStore, empty: Any) -> None:
     :raises BadFile, StorageError: nothing is left of the cluster then
     """
     state, old, metadata = decode_file(text, new.app, empty)
+    require_within_quota(state)
     # The log's clock never goes back, and a timer that cannot be read would stop every member.
     commands = Codec(state).commands
     now = time.time()

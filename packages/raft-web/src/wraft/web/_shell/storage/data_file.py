@@ -11,6 +11,9 @@ file opens as a devices-only cluster, so that opening it never uploads private d
 
 from __future__ import annotations
 
+import logging
+import re
+import unicodedata
 from contextlib import suppress
 from math import isfinite
 from typing import Annotated, Any, Final
@@ -18,8 +21,9 @@ from typing import Annotated, Any, Final
 import msgspec
 
 from wraft.core.host import MAX_METADATA_BYTES, Contents, Timeline, Timer
-from wraft.core.interfaces import SnapshotState
+from wraft.core.interfaces import SizedState, SnapshotState
 from wraft.core.unstable import (
+    DEFAULT_QUOTA,
     Name,
     SchemaMismatch,
     StateDecoder,
@@ -32,8 +36,15 @@ from wraft.transport.common import JsonDecoder, Kind
 from wraft.transport.common.decoding import JsonCount
 from wraft.web._shell.storage.people import PERSON, Listing, people_in
 
-MAX_FILE_BYTES: Final = 128 * 1024 * 1024
-"""Twice the default state quota. A larger file, such as a video, could crash the page."""
+_log = logging.getLogger("wraft.web")
+
+MAX_FILE_BYTES: Final = 2 * DEFAULT_QUOTA
+"""JSON is larger than its state. A still larger file, such as a video, could crash the page."""
+
+_MAX_STATE_BYTES: Final = DEFAULT_QUOTA + DEFAULT_QUOTA // 16
+"""The change that fills a state takes it beyond the quota, and its file must still open."""
+_MAX_FILE_NAME: Final = 40  # characters
+_ERROR_OFFSET: Final = re.compile(r"JSON is malformed: .*\(byte (\d+)\)")
 
 _MAX_QUOTED: Final = 100
 """How many characters of a file an error message quotes."""
@@ -54,6 +65,14 @@ class _File(msgspec.Struct, frozen=True, omit_defaults=True):
     people: dict[Name, Listing] = {}
     state: msgspec.Raw = msgspec.Raw()
     snapshot: bytes | None = None
+
+
+def file_name(title: str) -> str:
+    """Return a name made of the words of a title, in any script."""
+    # Many scripts write vowels as combining marks, which `\w` does not match.
+    marks = "".join(char for char in title if unicodedata.category(char).startswith("M"))
+    name = "-".join(re.findall(rf"\w[\w{marks}]*", title))[:_MAX_FILE_NAME]
+    return f"{name or 'data'}.json"
 
 
 def encode_file(app: str, contents: Contents, kind: Kind = Kind.DEVICES) -> str:
@@ -113,9 +132,20 @@ def decode_file(text: str, app: str, empty: Any) -> Contents:
     try:
         return Contents(_decode_state(file, empty), timeline, metadata)
     except SchemaMismatch as error:
-        raise BadFile(f"This file does not fit this version of the page: {error}.") from error
+        _log.warning("a file does not fit the State: %s", error)  # advice for the app's author
+        raise BadFile(
+            "This file has data that does not fit this version of the page. "
+            "If it was edited, open the original. Otherwise, tell the owner of the site."
+        ) from error
     except Exception as error:  # The app's `restore` may raise anything.
         raise BadFile(f"This file is damaged ({str(error)[:_MAX_QUOTED]}).") from error
+
+
+def require_within_quota(state: Any) -> None:
+    """Raise `BadFile` if a file's state is too large to start a cluster with."""
+    size = state.state_size() if isinstance(state, SizedState) else len(serializer_of(state).save())
+    if size > _MAX_STATE_BYTES:
+        raise BadFile("This file is too large.")
 
 
 def kind_of_file(text: str) -> Kind:
@@ -124,9 +154,18 @@ def kind_of_file(text: str) -> Kind:
 
 
 def _parse(text: str) -> _File:
+    if not text or text.isspace():
+        raise BadFile("This file is empty.")
     try:
         file: _File = JsonDecoder(_File).decode(text)
-    except msgspec.DecodeError:
+    except msgspec.DecodeError as error:
+        found = _ERROR_OFFSET.fullmatch(str(error))
+        if found and text.lstrip().startswith("{"):
+            before = text.encode()[: int(found[1])].decode(errors="ignore")
+            line, column = before.count("\n") + 1, len(before) - before.rfind("\n")
+            raise BadFile(
+                f"This file has a mistake at or just before line {line}, column {column}."
+            ) from None
         raise BadFile("This file was not saved by this page, or a part of it is missing.") from None
     return file
 

@@ -9,7 +9,6 @@ from __future__ import annotations
 import asyncio
 import json
 import logging
-import re
 from collections.abc import Callable, Coroutine
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, Literal
@@ -17,6 +16,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 from wraft.core import InvalidConfig, RaftError
 from wraft.core.errors import StorageInUse
 from wraft.web._shell.page.urls import PageAddress
+from wraft.web._shell.storage.data_file import file_name
 from wraft.web._shell.storage.storage_manager import StorageManager
 from wraft.web._shell.ui.errors import ErrorScreen, Update, error_screen
 from wraft.web._shell.ui.messages import ConfirmDialog, MessageBar, error_text
@@ -36,8 +36,6 @@ MIN_INTERVAL: Final = 0.05
 """Seconds between redraws under load, when 60 a second would take a fifth of the CPU."""
 FRAME: Final = 0.016
 """Seconds between the first two redraws after a pause, because one action often causes both."""
-
-_MAX_FILE_NAME: Final = 40  # characters
 
 
 class Document:
@@ -274,9 +272,8 @@ class Document:
 
     def download(self, text: str) -> None:
         """Let the browser save JSON as a file, named after the title of the page."""
-        name = "-".join(re.findall(r"\w+", self.title))[:_MAX_FILE_NAME] or "data"
         link = self._dom.createElement("a")
-        link.href, link.download = self.object_url(text, "application/json"), f"{name}.json"
+        link.href, link.download = self.object_url(text, "application/json"), file_name(self.title)
         link.click()
         # Not immediately: the browser may first ask the user where to save it.
         self.window.setTimeout(self.window.URL.revokeObjectURL, 600_000, link.href)

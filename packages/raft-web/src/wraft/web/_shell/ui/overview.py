@@ -253,28 +253,29 @@ class Overview:
             self._enter_cluster(key, bootstrap)
 
     def _on_file(self, event: Any) -> None:
-        file = event.target.files.item(0)
+        files = event.target.files
+        if files.length:  # The file itself is falsy in Pyodide if it is empty.
+            self._document.spawn(self._open_file(files.item(0)))
         event.target.value = ""  # or choosing the same file again would be no change
-        if file:
-            self._document.spawn(self._open_file(file))
 
     async def _open_file(self, file: Any) -> None:
         """Start a cluster with the data in the chosen file."""
         messages = self._document.messages
         messages.clear()  # messages about earlier attempts
+        name = str(file.name)[:MAX_TITLE]
         try:
             text = await _read(file)
             key = self._document.settings.new_key(kind_of_file(text), self._durability)
             await open_copy(text, self._store(key), self._make_state())
         except BadFile as error:
-            messages.show(f"{error} Nothing was changed.")
+            messages.show(f"“{name}” was not opened. {error} Nothing was changed.")
         except StorageError as error:
             messages.show(
                 "This browser cannot store this file. Delete what you do not need, then try again "
                 f"({error_text(error)}). Nothing was changed."
             )
         else:
-            note_origin(self._store(key), Origin(file=str(file.name)[:MAX_TITLE]))
+            note_origin(self._store(key), Origin(file=name))
             self._enter(key, bootstrap=True)
 
     def _store(self, key: str) -> ClusterStore:
@@ -376,11 +377,18 @@ class Overview:
 async def _read(file: Any) -> str:
     """Return the text of a file that the user has chosen.
 
-    :raises BadFile: it is too large, or the browser cannot read it
+    :raises BadFile: it is too large or not UTF-8, or the browser cannot read it
     """
     if file.size > MAX_FILE_BYTES:
         raise BadFile("This file is too large.")
     try:
-        return str(await file.text())
+        text = str(await file.text())  # without a BOM
+        if "\N{REPLACEMENT CHARACTER}" in text:  # It stands for invalid bytes, or for itself.
+            (await file.arrayBuffer()).to_bytes().decode()
+    except UnicodeDecodeError:
+        raise BadFile(
+            "This file is not UTF-8 text. If you edited it, save it as UTF-8 and try again."
+        ) from None
     except Exception as error:  # JsException exists only inside Pyodide
         raise BadFile(f"This browser cannot read this file ({error_text(error)}).") from error
+    return text
