@@ -76,3 +76,12 @@ def test_wrong_settings_are_refused_by_the_builder_and_by_the_page(
     site = {"introducer": introducer, "hosts": [host], "target_size": size}
     with pytest.raises(msgspec.ValidationError, match=sentence):
         msgspec.convert({**PAGE, **site}, Settings)
+
+
+def test_a_setting_in_another_encoding_is_refused() -> None:
+    with pytest.raises(ValueError, match=r"link: .* Save site\.json as UTF-8"):
+        site_json(
+            "/v1",
+            (),
+            link="https://example.org/café#{key}".encode("cp1252").decode(errors="replace"),
+        )

@@ -40,6 +40,10 @@ class Settings(msgspec.Struct, frozen=True):
     parent_page: Literal["demo", "dev"] | None = None  # what may show this page as one of three
 
     def __post_init__(self) -> None:
+        for name in "introducer", "hosts", "token_url", "keepers", "link":
+            # The browser has decoded the file, and put this character in place of invalid bytes.
+            if "\N{REPLACEMENT CHARACTER}" in "".join(getattr(self, name)):
+                raise ValueError(f"{name}: a character is unreadable. Save site.json as UTF-8")
         introducers = (self.introducer,) if isinstance(self.introducer, str) else self.introducer
         if not introducers:
             raise ValueError("introducer: the list must have at least one address")
