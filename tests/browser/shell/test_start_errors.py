@@ -107,6 +107,15 @@ def test_missing_settings_are_reported(context: BrowserContext, open_page: OpenP
 
 
 @pytest.mark.nightly
+def test_a_stray_comma_in_the_settings_is_located(site: Site, open_page: OpenPage) -> None:
+    site.add("/site.json", '\ufeff{\n"hosts": [],}')
+    page = open_page(allow_errors=True)
+    wait_for(page, "error")
+    expect(page.get_by_test_id("error-text")).to_contain_text("site.json is not valid JSON")
+    expect(page.get_by_test_id("error-text")).to_contain_text("line 2 column 13")
+
+
+@pytest.mark.nightly
 def test_wrong_settings_are_reported(site: Site, open_page: OpenPage) -> None:
     site.settings(target_size=2)
     page = open_page()

@@ -1,7 +1,7 @@
 // Starts Python and the shell (wraft.web._shell.hosts.app_host), or says why it cannot.
 import { closeOnBack, closeOnEscapeOrTap } from "./dismiss.mjs";
 import { install, keepSite, reload, requestUpdate } from "./keep_site.mjs";
-import { checkLogin, fetchSettings } from "./login.mjs";
+import { checkLogin, fetchSettings, parseSettings } from "./login.mjs";
 import { download, isGzip, resolve, startPython } from "./python.mjs";
 import { unmetRequirement } from "./requirements.mjs";
 import { mountModule } from "./room.mjs";
@@ -82,7 +82,13 @@ async function loadSite() {
       "The owner of the site must serve the whole folder that `wraft web build` made.",
     );
   }
-  return response.json();
+  return parseSettings(response).catch((error) => {
+    if (!(error instanceof SyntaxError)) throw error;
+    throw new CannotRun(
+      error.message,
+      "The owner of the site must correct it and save it as UTF-8.",
+    );
+  });
 }
 
 // Even if the view is broken, the member runs, so that its data can be saved as a file.

@@ -1,6 +1,6 @@
 // The steps of check.mjs. A step returns its checks, `{ address, run }`: one for each of its servers,
 // or a single one without an address. `run` returns a message, or throws `Failed`.
-import { fetchSettings, needsLogin } from "./login.mjs";
+import { fetchSettings, needsLogin, parseSettings } from "./login.mjs";
 import { unmetRequirement } from "./requirements.mjs";
 
 const TIMEOUT = 10_000; // milliseconds
@@ -120,16 +120,22 @@ async function reachSite(way) {
       stops: true,
     });
   }
+  let site;
   try {
     // The service worker answers other requests without a network.
     const { ok } = await within(fetch(url, { method: "HEAD", cache: "no-store" }), offline);
     if (!ok) throw offline;
-    const site = await settings.json();
+    site = await parseSettings(settings);
     way.urls = serverUrls(site.introducer);
     way.keepers = serverUrls(site.keepers ?? []);
     way.token = await getToken(site.token_url);
-  } catch {
-    throw offline;
+  } catch (error) {
+    if (site || !(error instanceof SyntaxError)) throw offline;
+    throw new Failed(error.message, {
+      visitor: "Tell the owner of the site.",
+      owner: "Correct site.json and save it as UTF-8.",
+      stops: true,
+    });
   }
   return "This device has a network, and this site answers.";
 }

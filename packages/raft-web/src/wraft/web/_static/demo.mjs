@@ -286,7 +286,7 @@ if (canRun) {
   run(origins);
 } else if (!origins) {
   refuse(
-    "The windows cannot start, because site.json did not load. Check that the server is running, then reload.",
+    "The windows cannot start, because site.json did not load. Check that the server is running and that the file is valid JSON in UTF-8, then reload.",
   );
 } else if (origins.length < 3) {
   offerAlternatives(

@@ -35,6 +35,16 @@ export async function fetchSettings() {
   return response;
 }
 
+// Parses that response. A `SyntaxError` names the file, and says where the mistake is.
+export async function parseSettings(response) {
+  const text = await response.text(); // without a BOM
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw new SyntaxError(`The file site.json is not valid JSON in UTF-8 (${error.message}).`);
+  }
+}
+
 function check() {
   if (navigator.serviceWorker?.controller) fetchSettings().catch(() => {});
 }
