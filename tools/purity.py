@@ -79,6 +79,7 @@ WITH_IMPORTS = (
     "_release.syntax",
     "_release.uses",
     "_sources",
+    "_text_files",
 )
 """Pure modules that may find and import code, which is the same in every run."""
 
