@@ -36,7 +36,7 @@ class ClientToken:
     """
 
     def __init__(self, text: str) -> None:
-        match = _TOKEN.fullmatch(text.strip())
+        match = _TOKEN.fullmatch(text.removeprefix("\N{BOM}").strip())  # `read_text` keeps a BOM.
         if match is None:
             raise ValueError(
                 "this is not a token: a token starts with wraft_ and has 83 characters. Clients"
