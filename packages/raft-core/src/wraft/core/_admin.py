@@ -300,6 +300,7 @@ class Admin:
         """Return the fields of this member's state as JSON. It may be stale: see `Node.read`.
 
         Unlike `backup`, this works while the state holds a value that cannot be stored.
+        Floats that JSON lacks become the strings "Infinity", "-Infinity" and "NaN".
 
         :raises StateFailed: JSON cannot represent the state
         :raises Stopped: this node was never started

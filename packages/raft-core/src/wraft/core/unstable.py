@@ -25,6 +25,7 @@ from wraft.core._config import DEFAULT_QUOTA
 from wraft.core._release.catalog import declare_fingerprint, releases_of
 from wraft.core._release.conversion import Converter
 from wraft.core._sources import RELEASES
+from wraft.core._text_files import read_text
 from wraft.core._threads import Latch, NodeThread, active_gevent, running_loop
 from wraft.core._types import (
     GENERATION_BITS,
@@ -42,6 +43,7 @@ from wraft.core._values.coercions import ValueChanged
 from wraft.core._values.copying import copy_of
 from wraft.core._values.cycles import require_acyclic
 from wraft.core._values.isolation import isolated
+from wraft.core._values.non_finite import may_have_non_finite, to_json
 from wraft.core._values.schema import CommandDecoder, SchemaMismatch, StateDecoder
 from wraft.core._values.serializer import serializer_of
 from wraft.core._values.unstorable import export_json

@@ -84,7 +84,7 @@ from wraft.core._types import (
     Role,
     name_of,
 )
-from wraft.core._values import export_json
+from wraft.core._values import export_json, to_json
 from wraft.core._wire.codec import decode_any_message
 from wraft.core._wire.messages import (
     FAILED,
@@ -465,7 +465,7 @@ class Driver:
         """See `Admin.export_json`."""
         state = self.machine.programs.readable.state
         try:
-            return export_json(state)
+            return export_json(state, to_json)
         except Exception as error:  # The user's values.
             name = type(state).__name__
             raise StateFailed(f"a state of {name} cannot be converted to JSON: {error}") from error

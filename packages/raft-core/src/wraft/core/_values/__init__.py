@@ -9,12 +9,14 @@ the names below.
 - `copying` and `repair` make an equal value, either anew or in place.
 - `serializer` saves a State. `coercions` and `exact_types` check that a value survives
   encoding, `schema` that stored data still fits its type, and `unstorable` handles the rest.
+- `non_finite` writes the floats that JSON lacks.
 - `nesting` keeps a State shallow enough to be saved.
 - `cycles` and `isolation` keep the outcome independent of the stack and the calling task.
 """
 
 from wraft.core._values.copying import copy_result
 from wraft.core._values.digest import Digest, is_compared
+from wraft.core._values.non_finite import to_json
 from wraft.core._values.schema import SchemaMismatch, has_same_fields
 from wraft.core._values.unstorable import export_json
 
@@ -25,4 +27,5 @@ __all__ = [
     "export_json",
     "has_same_fields",
     "is_compared",
+    "to_json",
 ]

@@ -5,7 +5,7 @@ slow. Such a value therefore stays until a command or `migrate` removes it. Mean
 holds the data, and these functions let it be exported and passed on to the next release.
 """
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from contextlib import suppress
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
@@ -58,26 +58,26 @@ def unencodable_field(state: Any, name: str) -> str:
     return name
 
 
-def export_json(state: Any) -> bytes:
+def export_json(state: Any, to_json: Callable[[Any], bytes] = msgspec.json.encode) -> bytes:
     """Encode a State's fields as JSON. Other keys and values become lists or strings.
 
     :raises TypeError, AttributeError, RecursionError: it has no fields, lacks one, or has a cycle
     """
     require_acyclic(state)
     with suppress(*_ENCODE_ERRORS):
-        return msgspec.json.encode(state)
+        return to_json(state)
     field_names(type(state))
     stored = to_stored(state, inspect.type_info(type(state)), Origins())
-    return msgspec.json.encode(_readable(stored))
+    return msgspec.json.encode(_readable(stored, to_json))
 
 
-def _readable(value: Any) -> Any:
+def _readable(value: Any, to_json: Callable[[Any], bytes]) -> Any:
     with suppress(*_ENCODE_ERRORS):
-        return msgspec.Raw(msgspec.json.encode(value))
+        return msgspec.Raw(to_json(value))
     if isinstance(value, Mapping):
-        return {_text(key): _readable(item) for key, item in value.items()}
+        return {_text(key): _readable(item, to_json) for key, item in value.items()}
     is_list = isinstance(value, Collection) and not isinstance(value, str)
-    return list(map(_readable, value)) if is_list else _text(value)
+    return [_readable(item, to_json) for item in value] if is_list else _text(value)
 
 
 def _text(value: object) -> str:

@@ -21,6 +21,8 @@ from wraft.core.errors import StateFailed
 from wraft.core.unstable import (
     CommandDecoder,
     SchemaMismatch,
+    may_have_non_finite,
+    to_json,
 )
 from wraft.node._errors import NodeError
 from wraft.node._member.request import AnyMember, Request, Seconds
@@ -47,7 +49,7 @@ class Propose(Request[bytes], frozen=True):
         if isinstance(result, RaftError):
             raise result
         try:
-            return msgspec.json.encode(result)
+            return to_json(result)
         except (TypeError, ValueError) as error:
             raise OutcomeUnknown(
                 f"the command was applied, but its result cannot be converted to JSON: {error}"
@@ -96,7 +98,7 @@ class RunQuery(Request[bytes], frozen=True):
         except msgspec.MsgspecError as error:
             raise NodeError(f"these are not the arguments of {self.name}: {error}") from error
         data = await queries.read(query, self.timeout)
-        return queries.limit(self.name, lambda: msgspec.json.encode(method.decode_result(data)))
+        return queries.limit(self.name, lambda: to_json(method.decode_result(data)))
 
 
 class GetState(Request[bytes], frozen=True):
@@ -130,11 +132,14 @@ _MAX_STATE_JSON: Final = 64 * 2**20
 
 
 def _is_cheap_as_json(state: object) -> bool:
-    """A state that msgspec cannot encode, as with tuples as keys, is converted in Python."""
+    """A state that msgspec cannot encode, as with tuples as keys, is converted in Python.
+
+    One with infinite floats is converted too, but fast enough if it is small.
+    """
     errors = BufferError, TypeError, ValueError, OverflowError, RecursionError
     for size in _MAX_STATE_JSON >> 6, _MAX_STATE_JSON:
         buffer = bytearray(size)
         with suppress(*errors), memoryview(buffer):  # Now it cannot grow.
             msgspec.json.Encoder().encode_into(state, buffer)
-            return True
+            return size < _MAX_STATE_JSON or not may_have_non_finite(state)
     return False
