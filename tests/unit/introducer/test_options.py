@@ -1,4 +1,5 @@
 import sys
+from pathlib import Path
 
 import pytest
 
@@ -22,7 +23,7 @@ from wraft.introducer._settings import Settings
         ("--turn-secret-file nowhere", "--turn-secret-file: cannot read the file: No such file"),
         ("--token-secret-file nowhere", "--token-secret-file: cannot read the file: No such file"),
         ("--token-secret-file /dev/null", "--token-secret-file: /dev/null is empty"),
-        (f"--token-secret-file {sys.executable}", "is not a text file"),
+        (f"--token-secret-file {sys.executable}", "is not UTF-8 text"),
         ("--trusted-proxy proxy.example", "'--trusted-proxy': 'proxy.example' is not an address"),
         ("--metrics-address 9101", "'--metrics-address': '9101' is not an address like"),
         ("--what", "--what"),
@@ -74,3 +75,11 @@ def test_an_empty_value_does_not_remove_a_protection(
     monkeypatch.setenv("INTRODUCER_TOKEN_SECRET", "")
     assert main(["introducer"]) == 2
     assert "INTRODUCER_TOKEN_SECRET is empty" in capsys.readouterr().err
+
+
+def test_secrets_with_a_bom_match_those_of_the_other_side(tmp_path: Path) -> None:
+    (file := tmp_path / "secret").write_text("south" * 7 + "\r\n", encoding="utf-8-sig")
+    options = f"--turn-url turn:x --turn-secret-file {file} --token-secret-file {file}"
+    settings = parse(options.split()).settings
+    assert settings.ice_servers.turn_secret == "south" * 7
+    assert settings.token_secret == file.read_text("utf-8").strip(), "as the guide's server does"

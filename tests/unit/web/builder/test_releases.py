@@ -648,3 +648,24 @@ def test_a_changed_default_of_a_query_needs_nothing_else(project: Project) -> No
     project.run()
     project.edit({"least: int = 0": "least: int = 2"})
     assert project.run().startswith("made release")
+
+
+def test_a_bom_in_any_file_changes_nothing(project: Project) -> None:
+    record = record_of(read_app(project.folder))
+    for path in project.folder / "pyproject.toml", *project.package.rglob("*.py"):
+        path.write_text(path.read_text(), encoding="utf-8-sig")
+    assert project.run("check") == ""
+    assert record_of(read_app(project.folder)) == record
+    project.edit({"tea": "coffee"})
+    assert "made release 2" in project.run()
+
+
+@pytest.mark.parametrize(
+    "pattern", ["pyproject.toml", "**/r1_*/__init__.py", "**/r1_*/store/state.py"]
+)
+def test_a_file_in_another_encoding_is_refused_by_name(project: Project, pattern: str) -> None:
+    (path,) = project.folder.glob(pattern)
+    path.write_text(path.read_text(), encoding="utf-16")
+    with pytest.raises(BuildError, match="save it as UTF-8") as caught:
+        project.run("check")
+    assert str(path) in str(caught.value)

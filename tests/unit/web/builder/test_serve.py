@@ -367,3 +367,19 @@ def test_the_default_port_is_not_one_that_is_in_use() -> None:
     first = free_port()
     with socket.create_server(("127.0.0.1", first)):
         assert free_port() != first
+
+
+def test_invalid_settings_reach_the_page_which_shows_the_position(site: Path) -> None:
+    (site / "site.json").write_text('{"hosts": [],}')
+    with command(site) as (port, _):
+        response, content = ask(port, "/site.json")
+        assert (response.status, content) == (200, b'{"hosts": [],}')
+        (site / "site.json").write_text('{"note": "Café"}', encoding="cp1252")
+        with pytest.raises(json.JSONDecodeError):  # A page must not run without its hosts.
+            json.loads(ask(port, "/site.json")[1].decode(errors="replace"))
+
+
+def test_the_help_says_which_origins_are_allowed(capsys: pytest.CaptureFixture[str]) -> None:
+    for words, default in ("web serve", "only this site's pages"), ("introducer", "all"):
+        main([*words.split(), "--help"])
+        assert f"repeated (default: {default})" in " ".join(capsys.readouterr().out.split())

@@ -355,3 +355,17 @@ def test_a_generated_file_can_be_included(build: Build, make_app: MakeApp) -> No
         subprocess.run(["git", *command], cwd=app, check=True)
     with zipfile.ZipFile(build.collect("tiny", tiny=app)[0]) as wheel:
         assert "tiny/generated.py" in wheel.namelist()
+
+
+def test_a_project_with_a_bom_is_built(build: Build, make_app: MakeApp) -> None:
+    folder = make_app(pyproject=ALONE)
+    settings = folder / "pyproject.toml"
+    settings.write_text(settings.read_text(), encoding="utf-8-sig")
+    (wheel,) = build.collect("tiny", tiny=folder)
+    assert zipfile.Path(wheel, "tiny/page.py").exists()
+
+
+def test_a_lock_in_another_encoding_is_refused_by_name(build: Build) -> None:
+    build.lock.write_text("lib==1\n", encoding="utf-16")
+    with pytest.raises(BuildError, match=r"wraft\.lock is not UTF-8 text: save it as UTF-8"):
+        build.collect("lib")

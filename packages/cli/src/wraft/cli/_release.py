@@ -50,5 +50,10 @@ def release(
 
 
 def _is_app(name: str) -> bool:
-    files = Path(name, "pyproject.toml"), Path("apps", name, "pyproject.toml")
-    return any(file.is_file() and b"[tool.wraft" in file.read_bytes() for file in files)
+    for file in Path(name, "pyproject.toml"), Path("apps", name, "pyproject.toml"):
+        try:
+            if file.is_file() and "[tool.wraft" in file.read_text(encoding="utf-8-sig"):
+                return True
+        except UnicodeDecodeError:
+            raise click.ClickException(f"{file} is not UTF-8 text: save it as UTF-8") from None
+    return False

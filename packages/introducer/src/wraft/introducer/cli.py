@@ -208,13 +208,15 @@ def _read_secret(given: Mapping[str, Any], name: str) -> str:
         if os.environ.get(variable) == "":  # that would switch off what it protects
             raise ValueError(f"{name}_file is not given, and {variable} is empty: set or unset it")
         return os.environ.get(variable, "")
+    # The site's server signs tokens with the text of this same file, including any BOM.
+    encoding = "utf-8" if name == "token_secret" else "utf-8-sig"
     try:
-        secret = file.read_text(encoding="utf-8").strip()
+        secret = file.read_text(encoding=encoding).strip()
     except OSError as error:
         # Without the name of the file: it may be the secret itself, given by mistake.
         raise ValueError(f"{name}_file: cannot read the file: {error.strerror}") from None
     except UnicodeError:
-        raise ValueError(f"{name}_file: {file} is not a text file") from None
+        raise ValueError(f"{name}_file: {file} is not UTF-8 text: save it as UTF-8") from None
     if not secret:
         raise ValueError(f"{name}_file: {file} is empty")  # that would switch off what it protects
     return secret

@@ -28,6 +28,7 @@ from typing import TYPE_CHECKING, BinaryIO, Final, Self
 import msgspec
 
 from wraft.core import MsgpackDecoder, NodeId
+from wraft.core.unstable import read_text
 from wraft.node._errors import DataDirectoryInUse, DataDirectoryRefused, NodeError
 from wraft.transport.common import JsonDecoder
 
@@ -250,7 +251,7 @@ def read_identity(path: Path) -> MemberFile | None:
     """
     file = path / _IDENTITY
     try:
-        identity = JsonDecoder(MemberFile).decode(file.read_bytes())
+        identity = JsonDecoder(MemberFile).decode(read_text(file, DataDirectoryRefused))
     except FileNotFoundError:
         if (path / JOURNAL).exists():
             raise DataDirectoryRefused(

@@ -25,6 +25,7 @@ from typing import Any, Final
 
 from wraft.core._release.fingerprint import Code, extract
 from wraft.core._sources import RELEASES, original_module, sources_of
+from wraft.core._text_files import read_text
 from wraft.core._types import DRAFT, Release
 from wraft.core.errors import InvalidState
 
@@ -51,11 +52,18 @@ class Copy:
     def __init__(self, folder: Path, home: str) -> None:
         self.folder = folder
         self.package = f"{home}.{RELEASES}.{folder.name}"
-        spec = spec_from_file_location(self.package, min(folder.glob("__init__.py*")))
+        manifest = min(folder.glob("__init__.py*"))
+        spec = spec_from_file_location(self.package, manifest)
         if spec is None or spec.loader is None:
             raise InvalidState(f"{folder} lacks __init__.py: restore it from version control")
         self._module = module_from_spec(spec)
-        spec.loader.exec_module(self._module)
+        try:
+            spec.loader.exec_module(self._module)
+        except (SyntaxError, ValueError) as error:
+            raise InvalidState(
+                f"{manifest} cannot be read ({error}): save it as UTF-8, or restore it from "
+                "version control"
+            ) from None
         self.app: str = self._module.APP
         self.state: str = self._module.STATE
         self.amends: Mapping[str, str] = self._module.AMENDS
@@ -337,9 +345,12 @@ def release_name(release: Release) -> str:
 
 
 def read_release(folder: Path) -> dict[str, str]:
-    """Return the files of a saved release by their paths in its folder."""
+    """Return the files of a saved release by their paths in its folder.
+
+    :raises InvalidState: one is not UTF-8
+    """
     paths = sorted(folder.rglob("*.py"))
-    return {path.relative_to(folder).as_posix(): path.read_text(encoding="utf-8") for path in paths}
+    return {path.relative_to(folder).as_posix(): read_text(path, InvalidState) for path in paths}
 
 
 def _import_deferred(code: Code) -> None:

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import click
 
+from wraft.core.errors import InvalidState
 from wraft.core.unstable import (
     RELEASES,
     Mode,
@@ -34,7 +35,7 @@ def release(name: str, directories: Sequence[Path], discard: Sequence[str], mode
                     f"{name} has unreleased changes: run `wraft release {name}`, and commit the "
                     f"{RELEASES} folder. If you have done so, your package omits it"
                 )
-    except (ReleaseError, UnknownState, OSError) as error:
+    except (ReleaseError, InvalidState, UnknownState, OSError) as error:
         raise click.ClickException(str(error)) from error
 
 

@@ -27,9 +27,11 @@ def propose(options: Options, command_json: str) -> None:
 
     JSON is a command such as {"type": "add", "id": "...", "title": "..."}, or - for standard input.
     """
-    text = sys.stdin.read() if command_json == "-" else command_json
     try:
+        text = sys.stdin.buffer.read().decode("utf-8-sig") if command_json == "-" else command_json
         command = bytes(JsonDecoder(msgspec.Raw).decode(text))
+    except UnicodeDecodeError:
+        raise InvalidArgument("standard input is not UTF-8 text: save it as UTF-8") from None
     except msgspec.DecodeError as error:
         raise InvalidArgument(f"the command is not valid JSON: {error}") from error
     result = call_member(find_member(options), Propose(command, options.timeout))

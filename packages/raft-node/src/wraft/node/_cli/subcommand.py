@@ -20,7 +20,14 @@ from wraft.cli.options import (
 )
 from wraft.core import InvalidConfig, RaftError
 from wraft.core.interfaces import S_co
-from wraft.core.unstable import MAX_COUNT, check_no_token, declare_fingerprint, printable
+from wraft.core.unstable import (
+    MAX_COUNT,
+    check_no_token,
+    declare_fingerprint,
+    printable,
+    read_text,
+    to_json,
+)
 from wraft.node._client.client import Client, connector
 from wraft.node._client.reconnection import Connector
 from wraft.node._errors import ExitCode, NodeError, exit_code_of, name_of_error
@@ -135,7 +142,7 @@ def _fail(code: int, error: Exception, message: str, *, as_json: bool) -> int:
         message = hide_secrets(message)
     if as_json:
         value = {"error": name_of_error(error), "message": message, "exit": int(code)}
-        write_notice(msgspec.json.encode(value).decode())
+        write_notice(to_json(value).decode())
     else:
         write_notice(f"wraft: {message}")
     return int(code)
@@ -327,15 +334,13 @@ def _token(file: Path | None) -> str:
 
 def _read_secret(file: Path, what: str, variable: str) -> str:
     try:
-        return file.read_text()
+        return read_text(file, lambda message: InvalidArgument(f"--{what}-file: {message}"))
     except OSError as error:
         # Omit the file name, in case the secret itself was passed by mistake.
         raise InvalidArgument(
             f"--{what}-file: the file cannot be read: {error.strerror}. Pass the path of a file "
             f"that contains the {what}, or put the {what} itself in {variable}"
         ) from None
-    except UnicodeError:
-        raise InvalidArgument(f"--{what}-file: {file} is not a text file") from None
 
 
 # --- output ---------------------------------------------------------------------------------------
@@ -361,7 +366,7 @@ def write_notice(text: str) -> None:
 
 def write_json(value: Any, *, indent: int = 0) -> None:
     """Print a value as JSON, on one line unless `indent` is set. Bytes must already be JSON."""
-    data = value if isinstance(value, bytes) else msgspec.json.encode(value)
+    data = value if isinstance(value, bytes) else to_json(value)
     if indent:
         data = msgspec.json.format(data, indent=indent)
     write_line(data.decode())

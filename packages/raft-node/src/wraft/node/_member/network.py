@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 
 from wraft.core import InvalidConfig, Transport
+from wraft.core.unstable import read_text
 from wraft.transport.common import CombinedTransport
 from wraft.transport.keeper import KeeperEvent, KeeperInfo, KeeperTransport
 from wraft.transport.webrtc import TransportEvent
@@ -138,7 +139,10 @@ class Network(msgspec.Struct, frozen=True):
         if self.introducer_token_file is None:
             return ""
         try:
-            return Path(self.introducer_token_file).read_text(encoding="utf-8").strip()
+            return read_text(Path(self.introducer_token_file), UnicodeError).strip()
+        except UnicodeError as error:
+            _log.warning("The introducer's token cannot be read: %s", error)
+            return ""
         except OSError as error:
             # Omit the file name, in case the token itself was passed by mistake.
             _log.warning("The file with the introducer's token cannot be read: %s", error.strerror)

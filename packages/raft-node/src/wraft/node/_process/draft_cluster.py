@@ -23,7 +23,7 @@ from wraft.cli.options import escape_controls
 from wraft.cli.watching import stop_on_signals
 from wraft.core import Config, Node, RaftError, Refused, StateChecks, Stopped
 from wraft.core.errors import UnsupportedVersion
-from wraft.core.unstable import commands_of, queries_of
+from wraft.core.unstable import commands_of, queries_of, read_text
 from wraft.node._data_directory import write_file
 from wraft.node._errors import DataDirectoryRefused, NodeError
 from wraft.node._member.member import Member
@@ -64,7 +64,7 @@ async def run_draft(reference: str, directory: Path, port: int, *, is_restart: b
             await _wait(stop, parent, _POLL_INTERVAL / 10)
         if not stop.is_set():
             kind = type(nodes[0].state)
-            greeting = _instructions(kind, directory, port, token.read_text())
+            greeting = _instructions(kind, directory, port, read_text(token, NodeError))
             click.echo(f"{kind.__name__} is running again." if is_restart else greeting)
         while not stop.is_set():
             await _wait(stop, parent, _POLL_INTERVAL)
@@ -90,7 +90,7 @@ def _make_members(reference: str, directory: Path, port: int) -> list[Member[Any
         )
         member = Member(
             state,
-            key.read_text(),
+            read_text(key, NodeError),
             listen=f"{HOST}:{0 if number else port}",
             join=[f"{HOST}:{port}"] if number else [],
             data_directory=directory / str(number),

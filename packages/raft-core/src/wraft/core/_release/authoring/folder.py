@@ -10,6 +10,7 @@ from typing import Final
 from wraft.core._release.authoring import ReleaseError, Say
 from wraft.core._release.catalog import HEADER, RELEASE_NAME, releases_in
 from wraft.core._sources import RELEASES
+from wraft.core._text_files import read_text
 
 _DISCARDED: Final = "discarded.txt"
 _FILE: Final = re.compile(rf"(\w+/{RELEASES}/{RELEASE_NAME.pattern})(/\w+)+\.py")
@@ -31,7 +32,9 @@ class ReleaseFolders:
         """Return the files of all releases."""
         found = sorted(self._source.rglob("*.py"))
         paths = {path.relative_to(self._source).as_posix(): path for path in found}
-        return {name: paths[name].read_text("utf-8") for name in filter(_FILE.fullmatch, paths)}
+        return {
+            name: read_text(paths[name], ReleaseError) for name in filter(_FILE.fullmatch, paths)
+        }
 
     def is_missing(self, file: str) -> bool:
         """Whether this file belongs to a release that is missing, even if it was discarded."""
@@ -103,7 +106,7 @@ def discarded_in(folder: Path) -> list[str]:
     """Return the names of the releases that were deliberately deleted from a folder."""
     path = folder / _DISCARDED
     return (
-        [match[0] for match in RELEASE_NAME.finditer(path.read_text("utf-8"))]
+        [match[0] for match in RELEASE_NAME.finditer(read_text(path, ReleaseError))]
         if path.is_file()
         else []
     )

@@ -6,6 +6,7 @@ import re
 import shlex
 import tempfile
 from collections.abc import Iterable, Mapping, Sequence
+from importlib.util import decode_source
 from pathlib import Path
 from typing import Any, Literal
 
@@ -201,7 +202,9 @@ def _still_defines(folder: Path, copies: Iterable[Copy], app: str) -> bool:
     definition = re.compile(rf"^class {name.partition('.')[0]}\b", re.MULTILINE)
     paths = (root.joinpath(*module.split(".")) for root in folder.parents[:3])
     files = (file for path in paths for file in (path / "__init__.py", Path(f"{path}.py")))
-    return any(file.is_file() and definition.search(file.read_text("utf-8")) for file in files)
+    return any(
+        file.is_file() and definition.search(decode_source(file.read_bytes())) for file in files
+    )
 
 
 def _edited(releases: Releases, *, may_be_edited: bool) -> dict[str, str]:

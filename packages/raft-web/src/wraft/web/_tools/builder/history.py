@@ -16,6 +16,7 @@ from wraft.core.unstable import (
     RELEASES,
     ReleaseError,
     ReleaseFolders,
+    read_text,
 )
 from wraft.transport.common import JsonDecoder
 from wraft.web._tools.builder import BuildError, Say
@@ -27,7 +28,10 @@ RECORD: Final = "releases.json"
 
 def record_of(app: App) -> str:
     """Return the content of `RECORD`."""
-    return json.dumps(_folders(app).files())
+    try:
+        return json.dumps(_folders(app).files())
+    except ReleaseError as error:
+        raise BuildError(f"{app.name}: {error}") from error
 
 
 def _folders(app: App) -> ReleaseFolders:
@@ -104,8 +108,10 @@ def _record_in(app: App, site: Path) -> Path:
 
 def _files_in_site(app: App, site: Path) -> dict[str, str]:
     path = _record_in(app, site)
+    if not path.is_file():
+        return {}
     try:
-        return JsonDecoder(dict[str, str]).decode(path.read_bytes()) if path.is_file() else {}
+        return JsonDecoder(dict[str, str]).decode(read_text(path, BuildError))
     except ValueError as error:
         raise BuildError(f"{path} is not a {RECORD} that a build wrote: {error}") from error
 
@@ -145,6 +151,8 @@ def _lost_in_git(app: App, say: Say) -> dict[str, str]:
                 if is_lost(name) and is_ours(root / folder / "src", name):
                     lost[name] = f"{commit}:{path}"
         return {name: git("show", blob) for name, blob in lost.items()}
-    except (OSError, subprocess.CalledProcessError) as error:
+    except ReleaseError as error:
+        raise BuildError(f"{app.name}: {error}") from error
+    except (OSError, UnicodeError, subprocess.CalledProcessError) as error:
         say(f"warning: the git history was not searched for lost releases: {error}")
         return {}

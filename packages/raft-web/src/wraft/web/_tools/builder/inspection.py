@@ -63,7 +63,7 @@ def write_types(app: App) -> None:
     if (process := _run("types", app)).returncode:
         raise BuildError(f"The types of {app.name} cannot be made. {process.stderr.strip()}")
     file = app.view_source.with_name("room.d.ts")
-    if not file.is_file() or file.read_text(encoding="utf-8") != process.stdout:
+    if not file.is_file() or file.read_text("utf-8-sig", errors="replace") != process.stdout:
         file.write_text(process.stdout, encoding="utf-8")
 
 

@@ -161,7 +161,7 @@ def demo_page(apps: Sequence[App], static: str) -> str:
 
 def _command_sources(todo: App) -> Iterator[str]:
     """Yield a hidden element with the source of each command of the todo app."""
-    source = (todo.folder / "src/todo/state.py").read_text(encoding="utf-8")
+    source = (todo.folder / "src/todo/state.py").read_text(encoding="utf-8-sig")
     lines = source.splitlines()
     for node in ast.walk(ast.parse(source)):
         if isinstance(node, ast.FunctionDef) and "command" in map(ast.unparse, node.decorator_list):

@@ -17,6 +17,7 @@ from typing import Annotated, Any, Final
 import msgspec
 from packaging.utils import canonicalize_name
 
+from wraft.core.unstable import read_text
 from wraft.transport.common import Durability, Kind
 from wraft.web._tools.builder import BuildError
 from wraft.web._tools.builder.pyodide import npm_install
@@ -291,7 +292,7 @@ def _ignored_by_git(folder: Path, child: str) -> set[Path]:
 def _read_pyproject(folder: Path) -> dict[str, Any]:
     path = folder / "pyproject.toml"
     try:
-        return tomllib.loads(path.read_text(encoding="utf-8"))
+        return tomllib.loads(read_text(path, BuildError))
     except FileNotFoundError:
         raise BuildError(f"{folder} is not a project: it has no pyproject.toml") from None
     except tomllib.TOMLDecodeError as error:

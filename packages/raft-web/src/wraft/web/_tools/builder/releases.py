@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 from unittest.mock import MagicMock
 
+from wraft.core.errors import InvalidState
 from wraft.core.unstable import (
     RELEASES,
     Mode,
@@ -35,7 +36,10 @@ def make_release(app: App, say: Say, mode: Mode = "release") -> None:
     kind = type(state)
     source = app.folder / "src"
     package = _package_of(kind, source)
-    releases = releases_of(kind)
+    try:
+        releases = releases_of(kind)
+    except InvalidState as error:
+        raise BuildError(str(error)) from error
     reference = f"{kind.__module__}:{kind.__qualname__}"
     if not package.is_dir():
         if not releases.all:
@@ -49,7 +53,7 @@ def make_release(app: App, say: Say, mode: Mode = "release") -> None:
     _check_files(releases.code.files if releases.code else (), package)
     try:
         release_state(state, app.name, say, mode)
-    except ReleaseError as error:
+    except (ReleaseError, InvalidState) as error:
         raise BuildError(str(error)) from error
     if mode == "check" and not releases.is_released:
         raise BuildError(

@@ -6,6 +6,7 @@ are not for the introducer or the keeper.
 
 from __future__ import annotations
 
+import copy
 import io
 import json
 import mimetypes
@@ -110,13 +111,31 @@ class Site:
         return HTTPStatus.NOT_FOUND, {"Content-Type": _TYPES[".txt"]}, io.BytesIO(b"Not found.\n")
 
     def _settings(self, file: Path, request: Request) -> bytes:
-        settings: dict[str, Any] = json.loads(file.read_bytes()) | {"hosts": self.hosts}
+        try:
+            settings = _read_settings(file) | {"hosts": self.hosts}
+        except BuildError as error:
+            # A page shows where the JSON is invalid. It would accept the other mistakes, and then
+            # run without this server's hosts and keeper.
+            is_invalid_json = isinstance(error.__cause__, json.JSONDecodeError)
+            return file.read_bytes() if is_invalid_json else b"unreadable"
         headers = request.headers
         names = [*headers.get_all("Host"), *headers.get_all("X-Forwarded-Host")]
         is_served = not self.is_keeper_local or all(map(_LOCALHOST.fullmatch, names))
         if self.has_keeper and is_served and not settings.get("keepers"):
             settings["keepers"] = [f".{KEEPER_PATH}"]  # A proxy may serve the site at a sub-path.
         return json.dumps(settings).encode()
+
+
+def _read_settings(file: Path) -> dict[str, Any]:
+    try:
+        settings = json.loads(file.read_bytes())
+    except UnicodeDecodeError:
+        raise BuildError(f"{file} is not UTF-8 text: save it as UTF-8") from None
+    except json.JSONDecodeError as error:
+        raise BuildError(f"{file} is not valid JSON: {error}") from error
+    if not isinstance(settings, dict):
+        raise BuildError(f"{file} must contain a JSON object")
+    return settings
 
 
 def _is_inside(folder: Path, file: Path) -> bool:
@@ -135,13 +154,15 @@ def _open(
 ) -> tuple[HTTPStatus, dict[str, str], BinaryIO]:
     """Open the file, or its compressed copy if the browser accepts that."""
     accepted = ",".join(request.headers.get_all("Accept-Encoding"))
-    for encoding, copy in (("br", Path(f"{file}.br")), ("gzip", Path(f"{file}.gz"))):
+    for encoding, packed in (("br", Path(f"{file}.br")), ("gzip", Path(f"{file}.gz"))):
         if (
             re.search(rf"\b{encoding}\b(?!\s*;\s*q=0(\.0*)?\s*(,|$))", accepted)
-            and _is_inside(file.parent, copy)
-            and (is_versioned or copy.stat().st_mtime >= file.stat().st_mtime)  # else it was edited
+            and _is_inside(file.parent, packed)
+            and (
+                is_versioned or packed.stat().st_mtime >= file.stat().st_mtime
+            )  # else it was edited
         ):
-            file = copy
+            file = packed
             headers["Content-Encoding"] = encoding
             break
     status = file.stat()
@@ -180,9 +201,20 @@ def free_port() -> int:
     return 0
 
 
+def _own_parameter(parameter: click.Parameter) -> click.Parameter:
+    """Adapt an option of the introducer, which by default admits the pages of all sites."""
+    own = copy.copy(parameter)
+    if isinstance(own, click.Option) and own.name == "origin":
+        own.help = (
+            "also allow pages from this origin, e.g. https://example.org; can be repeated "
+            "(default: only this site's pages)"
+        )
+    return own
+
+
 @click.command(
     cls=Command,
-    params=list(cli.introducer.params),
+    params=list(map(_own_parameter, cli.introducer.params)),
     context_settings={"default_map": {"port": free_port}},
 )
 @click.argument("folder", metavar="SITE", type=Path)
@@ -224,4 +256,9 @@ def _announce(folder: Path, domains: Sequence[str], host: str, server: Server) -
         print("Only this machine can open it.")
     elif not domains:
         print(f"It listens on {host}. If another port is forwarded to it, put that in the address.")
+    try:
+        with suppress(FileNotFoundError):
+            _read_settings(folder / "site.json")
+    except BuildError as error:  # Pages that have cached their settings still need this server.
+        print(f"warning: {error}")
     print("Ctrl-C stops the server.")

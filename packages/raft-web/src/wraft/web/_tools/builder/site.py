@@ -459,7 +459,7 @@ class SiteFolder:
         self.changed = 0
         self._written: set[str] = set()
         try:
-            self._before = set(json.loads((folder / MANIFEST).read_text(encoding="utf-8")))
+            self._before = set(json.loads((folder / MANIFEST).read_text(encoding="utf-8-sig")))
         except (OSError, ValueError):
             self._before = set()
             if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):
@@ -531,7 +531,7 @@ class Part(NamedTuple):
 
 def _npm_part(folder: Path) -> Part:
     """Read a package in `node_modules`."""
-    package = json.loads((folder / "package.json").read_text(encoding="utf-8"))
+    package = json.loads((folder / "package.json").read_text(encoding="utf-8-sig"))
     repository = package.get("repository", "")
     return Part(
         package["name"],

@@ -7,6 +7,7 @@ come from an index, and the lock file records their versions and hashes.
 
 from __future__ import annotations
 
+import codecs
 import hashlib
 import io
 import json
@@ -17,7 +18,8 @@ import subprocess
 import sys
 import tempfile
 import zipfile
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from importlib.metadata import Distribution, PathDistribution, distributions
 from pathlib import Path
 from typing import Final
@@ -27,7 +29,7 @@ from urllib.request import url2pathname
 from packaging.utils import canonicalize_name, parse_wheel_filename
 from uv import find_uv_bin
 
-from wraft.core.unstable import RELEASES
+from wraft.core.unstable import RELEASES, read_text
 from wraft.web._tools.builder import BuildError, concurrently
 from wraft.web._tools.builder.project import files_of, is_hidden, private_in, sources_of
 from wraft.web._tools.builder.pyodide import Pyodide
@@ -106,8 +108,8 @@ class Wheelhouse:
             modules |= {entry.name.partition(".")[0] for entry in zipfile.Path(wheel).iterdir()}
         for path in source.glob(f"*/{RELEASES}/**/*.py"):
             packed = own / path.relative_to(source).as_posix()
-            text = path.read_text("utf-8")
-            if not packed.exists() or packed.read_text(encoding="utf-8") != text:
+            text = read_text(path, BuildError)
+            if not packed.exists() or packed.read_text("utf-8-sig", "replace") != text:
                 if self._local[name].is_dir():  # The cache does not notice a changed .gitignore.
                     shutil.rmtree(self._local_wheel(name).parent)
                 raise BuildError(
@@ -122,7 +124,7 @@ class Wheelhouse:
 
     def _lock(self, lock: Path, wanted: Sequence[str]) -> list[Path]:
         """Update the lock file to match the requirements, and return its wheels."""
-        old = _entries(lock.read_text(encoding="utf-8")) if lock.is_file() else {}
+        old = _entries(read_text(lock, BuildError)) if lock.is_file() else {}
         old = {name: entry for name, entry in old.items() if name not in self._local}
         wheels = self._download(old, lock)
         try:
@@ -264,7 +266,8 @@ class Wheelhouse:
 
         def build(into: Path) -> None:
             self._pyodide.say(f"building the wheel of {name}")
-            _build_wheel(name, place, into)
+            with _without_bom(place) as folder:
+                _build_wheel(name, folder, into)
             (wheel,) = into.glob("*.whl")
             root = zipfile.Path(io.BytesIO(wheel.read_bytes()))
             found = PathDistribution(
@@ -361,6 +364,23 @@ def _packer(found: Distribution, files: Mapping[str, bytes]) -> Callable[[Path],
                 wheel.writestr(zipfile.ZipInfo(path), content, zipfile.ZIP_DEFLATED)
 
     return write
+
+
+@contextmanager
+def _without_bom(folder: Path) -> Iterator[Path]:
+    """Yield a project, or a copy if its pyproject.toml has a BOM, which build backends reject."""
+    settings = (folder / "pyproject.toml").read_bytes()
+    if not settings.startswith(codecs.BOM_UTF8):
+        yield folder
+        return
+    with tempfile.TemporaryDirectory() as scratch:
+        copy = Path(scratch, folder.name)
+        for file in filter(Path.is_file, {*files_of(folder), *folder.iterdir()}):
+            target = copy / file.relative_to(folder)
+            target.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copyfile(file, target)
+        (copy / "pyproject.toml").write_bytes(settings.removeprefix(codecs.BOM_UTF8))
+        yield copy
 
 
 def _build_wheel(name: str, folder: Path, into: Path) -> None:
