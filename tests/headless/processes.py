@@ -41,7 +41,7 @@ class Result(NamedTuple):
 def wraft(*arguments: str | Path, stdin: str = "") -> Result:
     """Run a command in this process, which is faster than a new one."""
     out, error = io.StringIO(), io.StringIO()
-    original, sys.stdin = sys.stdin, io.StringIO(stdin)
+    original, sys.stdin = sys.stdin, io.TextIOWrapper(io.BytesIO(stdin.encode()), "utf-8")
     try:
         with redirect_stdout(out), redirect_stderr(error):
             code = _without_a_loop([*map(str, arguments)])
