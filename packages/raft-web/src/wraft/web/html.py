@@ -7,7 +7,9 @@ For example::
     h.li(item.text, h.button("Remove", on_click=remove), key=item.id, class_="item")
 
 Positional arguments are children: elements, strings, numbers, dates, times, enums, and iterables of
-these. None, True and False render nothing. Strings are never interpreted as HTML.
+these. None, True and False render nothing. Strings are never interpreted as HTML. If the app
+declares a language, numbers, dates and times are written as in that language. Pass `str(number)`
+for a postcode or another number that is not a quantity.
 
 Keyword arguments are attributes. Underscores become dashes, and a trailing one is dropped, as in
 `aria_label` and `for_`. None and False omit the attribute. So does a URL that would run a script,
@@ -59,6 +61,9 @@ from typing import Any, Final, NamedTuple, ParamSpec, Protocol, TypeAlias
 from weakref import WeakValueDictionary
 
 import msgspec
+
+from wraft.web._i18n.formats import value_text
+from wraft.web._i18n.language import current
 
 P = ParamSpec("P")
 Text: TypeAlias = str | int | float | Decimal | datetime.date | datetime.time
@@ -176,8 +181,13 @@ def nodes(children: Iterable[Child]) -> list[Node]:
 def _node(child: Child) -> Node:
     if child is None or isinstance(child, bool):
         return None
-    if isinstance(child, (Text, Enum)):
-        return str(child.value if isinstance(child, Enum) else child)
+    if isinstance(child, Enum):
+        return str(child.value)
+    if isinstance(child, Text):
+        language = current().tag
+        return (
+            value_text(language, child) if language and not isinstance(child, str) else str(child)
+        )
     if isinstance(child, Iterable) and not isinstance(child, (bytes, Mapping)):
         return nodes(child)
     raise TypeError(f"A page cannot show {child!r}: use an element, a string, a number or a list")

@@ -2,13 +2,26 @@
 
 Call these functions while the page is drawn or in a handler, not when a module is imported. A
 message without a translation is shown as it is written. Values fill its `{placeholders}`, and are
-never translated. A State cannot use this module, because all members must compute the same result.
+never translated, but numbers and dates are written as in that language. A State cannot use this
+module, because all members must compute the same result.
 """
 
 from wraft.web._i18n import language as _language
 from wraft.web._i18n.catalogue import N_
+from wraft.web._i18n.language import format_date, format_list, format_number
 
-__all__ = ["N_", "_", "gettext", "language", "localize", "ngettext", "pgettext"]
+__all__ = [
+    "N_",
+    "_",
+    "format_date",
+    "format_list",
+    "format_number",
+    "gettext",
+    "language",
+    "localize",
+    "ngettext",
+    "pgettext",
+]
 
 
 def gettext(message: str, /, **values: object) -> str:

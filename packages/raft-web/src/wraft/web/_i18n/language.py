@@ -5,9 +5,11 @@ A page has one language from its start to its end, so that is a global, as in `g
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+import re
+from collections.abc import Callable, Iterable, Mapping
+from decimal import Decimal
 from functools import cache
-from typing import Final, Literal
+from typing import Final, Literal, NamedTuple
 
 import msgspec
 
@@ -20,6 +22,7 @@ from wraft.web._i18n.catalogue import (
     Noun,
     values_in,
 )
+from wraft.web._i18n.formats import Moment, Number, backend, date_text, number_text, value_text
 
 DEFAULT_NOUN: Final = "document"
 
@@ -55,7 +58,33 @@ class Language(msgspec.Struct, frozen=True):
     def _shown(self, value: object) -> object:
         if isinstance(value, str) and self.direction == "rtl":
             return _ISOLATE.format(value)
+        if self.tag and isinstance(value, Number | Moment) and not isinstance(value, bool):
+            return _Localized(self.tag, value)
         return value
+
+
+class _Localized(NamedTuple):
+    """A number or date in a message. Any format other than `{price:.2f}` is left to Python."""
+
+    tag: str
+    value: Number | Moment
+
+    def __format__(self, specification: str) -> str:
+        if not specification:
+            return value_text(self.tag, self.value)
+        text = format(self.value, specification)
+        if isinstance(self.value, Number) and re.fullmatch(r",|,?\.\d+f", specification):
+            return number_text(self.tag, Decimal(text.replace(",", "")), {})
+        return text
+
+    def __str__(self) -> str:
+        return str(self.value)
+
+    def __repr__(self) -> str:
+        return repr(self.value)
+
+    def __getattr__(self, name: str) -> object:
+        return getattr(self.value, name)  # for `{day.year}`
 
 
 _current = Language()
@@ -136,3 +165,36 @@ def localize(text: str) -> str:
         return text
     _, translation, values = max(matches, key=lambda match: match[0])
     return _current.fill(translation, values) if values else translation.format()
+
+
+def format_number(value: Number, /, **options: object) -> str:
+    """Write a number in the page's language, or in English if the app declares none.
+
+    For example, `format_number(price, style="currency", currency="EUR")`. A `Decimal` or an `int`
+    is exact at any size. Without options, a `Decimal` keeps its places and a `float` gets up to 3.
+
+    :param options: those of JavaScript's `Intl.NumberFormat`
+    """
+    return number_text(_current.tag, value, options)
+
+
+def format_date(value: Moment | float, /, **options: object) -> str:
+    """Write a date or time in the page's language, or in the browser's if the app declares none.
+
+    For example, `format_date(day, dateStyle="full")`. Unix seconds and an aware `datetime` are
+    shown in the device's time zone. A `date`, a `time` and a naive `datetime` are never shifted.
+
+    :param options: those of JavaScript's `Intl.DateTimeFormat`
+    """
+    return date_text(_current.tag, value, options)
+
+
+def format_list(items: Iterable[str], /, **options: object) -> str:
+    """Join texts as the page's language does: "Ann, Ben und Cem". Without one, join with commas.
+
+    :param options: those of JavaScript's `Intl.ListFormat`, such as `type="disjunction"` for "or"
+    """
+    if not _current.tag:
+        return ", ".join(items)
+    texts = list(map(_ISOLATE.format, items) if _current.direction == "rtl" else items)
+    return str(backend().enumeration(_current.tag, texts, options))

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 
 from wraft.core import InvalidConfig, RaftError
 from wraft.core.errors import StorageInUse
+from wraft.web._i18n import format_date
 from wraft.web._shell.page.urls import PageAddress
 from wraft.web._shell.storage.storage_manager import StorageManager
 from wraft.web._shell.ui.errors import ErrorScreen, Update, error_screen
@@ -263,8 +264,7 @@ class Document:
 
     def time_text(self, seconds: float, *, is_exact: bool = False) -> str:
         """Format a Unix time in the user's locale, to the minute or else to the second."""
-        style = self.js_object(dateStyle="medium", timeStyle="medium" if is_exact else "short")
-        return str(self.window.Date.new(seconds * 1000).toLocaleString([], style))
+        return format_date(seconds, dateStyle="medium", timeStyle="medium" if is_exact else "short")
 
     def object_url(self, text: str, media_type: str) -> str:
         """Return a URL from which the browser loads this text."""

@@ -1,0 +1,42 @@
+"""Formats values with the browser's `Intl`. `cldr.py` has the same functions for CPython."""
+
+from __future__ import annotations
+
+import importlib
+import json
+from collections.abc import Mapping, Sequence
+from decimal import Decimal
+from functools import lru_cache
+from typing import Any
+
+
+def number(tag: str, value: Decimal, options: Mapping[str, object]) -> str:
+    # As a string, because a JavaScript number has only 15 exact digits.
+    return str(_formatter("NumberFormat", tag, json.dumps(options)).format(str(value)))
+
+
+def instant(tag: str, seconds: float, options: Mapping[str, object]) -> str:
+    return str(_formatter("DateTimeFormat", tag, json.dumps(options)).format(seconds * 1000.0))
+
+
+def enumeration(tag: str, items: Sequence[str], options: Mapping[str, object]) -> str:
+    return str(_formatter("ListFormat", tag, json.dumps(options)).format(_js().Array.of(*items)))
+
+
+def browser_language() -> str:
+    """Return the tag of the language that the user prefers."""
+    return str(_js().navigator.language)
+
+
+@lru_cache(maxsize=64)  # Creating a formatter takes far longer than using it.
+def _formatter(kind: str, tag: str, options: str) -> Any:
+    js = _js()
+    # The user's variant of the language, such as de-CH for de. `Intl` skips one that it lacks.
+    prefix = f"{tag}-".lower()
+    variants = [name for name in js.navigator.languages if f"{name}-".lower().startswith(prefix)]
+    locales = js.Array.of(*variants[:1], tag) if tag else js.Array.of()
+    return getattr(js.Intl, kind).new(locales, js.JSON.parse(options))
+
+
+def _js() -> Any:
+    return importlib.import_module("js")  # not at import time, which precedes the memory snapshot
