@@ -111,10 +111,31 @@ def test_the_organiser_corrects_and_reorders_slots_and_bookings_stay(visit: Visi
 
 def test_each_pasted_line_becomes_a_slot(visit: Visit[Plan]) -> None:
     event = Mock()
-    event.clipboardData.getData.return_value = "Saw\r\n\n Axe \nRake\n"
+    event.clipboardData.getData.return_value = "• Saw\r\n\u200b\n Axe \n- [x] Rake\n"
     visit.windows[0].fire("New slot", "paste", event)
     assert [slot.label for slot in visit.state.slots.values()][2:] == ["Saw", "Axe", "Rake"]
     event.preventDefault.assert_called_once()
+
+
+@pytest.mark.parametrize(("typed", "expected"), [("", "Saw"), ("Tool ", "Tool ")])
+def test_a_single_pasted_line_loses_its_bullet_only_in_an_empty_field(
+    visit: Visit[Plan], typed: str, expected: str
+) -> None:
+    event = Mock(clipboardData=Mock(getData=lambda _: "- Saw"), target=Mock(value=typed))
+    visit.windows[0].fire("New slot", "paste", event)
+    assert (event.target.value, event.preventDefault.called) == (expected, not typed)
+    assert len(visit.state.slots) == 2
+
+
+def test_an_invisible_label_counts_as_empty(visit: Visit[Plan]) -> None:
+    ola = visit.windows[0]
+    ola.fill("New slot", "\u200b")
+    ola.click("Add")
+    ola.click("Edit slots")
+    ola.fill("Label: Ladder", "\u2060")
+    ola.click("Done")
+    assert [slot.label for slot in visit.state.slots.values()] == ["Ladder", "Drill"]
+    assert ola.refusals == ["A slot needs a label."]
 
 
 def test_a_pasted_line_that_is_too_long_is_named_and_nothing_is_added(visit: Visit[Plan]) -> None:

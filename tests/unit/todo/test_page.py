@@ -436,6 +436,31 @@ def test_pasted_lines_become_items_and_one_that_is_too_long_stays(ann: Page, ben
     assert items(ben) == "A B+ C"
 
 
+def test_a_pasted_checklist_keeps_its_ticks_and_can_be_undone(ann: Page, ben: Page) -> None:
+    paste(ann, '• D\n- [x] E\n\u200b\n"F\nG"\r\n- [ ] H')
+    assert items(ben) == "A B+ C D E+ F G H"
+    ann.click("Undo")
+    assert items(ben) == items(ann) == "A B+ C"
+
+
+def test_a_single_pasted_item_loses_its_bullet_only_in_an_empty_input(ann: Page) -> None:
+    paste(ann, "- 5", typed="10 ").preventDefault.assert_not_called()
+    assert paste(ann, "• D\n").target.value == "D"
+    assert items(ann) == "A B+ C"
+    ann.press(HINT, "Enter")
+    assert items(ann) == "A B+ C D"
+
+
+def test_an_invisible_title_counts_as_empty(ann: Page) -> None:
+    ann.fill(HINT, "\u200b \u3164")
+    ann.press(HINT, "Enter")
+    assert items(ann) == "A B+ C"
+    begin_edit(ann, "A", "\u200b")
+    ann.press("New text for: A", "Enter")
+    assert items(ann) == "B+ C"
+    assert "Deleted “A”." in ann.text
+
+
 def test_the_keyboard_moves_an_item_among_those_that_are_shown(ann: Page, ben: Page) -> None:
     for key, expected in (("Up", "A B+ C"), ("Down", "B+ A C"), *[("Down", "B+ C A")] * 2):
         ann.press("Completed: A", f"Alt+Arrow{key}")

@@ -1,6 +1,6 @@
 """Renders the plan. Each slot is a card with one button."""
 
-from collections.abc import Iterator
+from collections.abc import Awaitable, Iterator
 from dataclasses import dataclass
 from functools import partial
 from typing import Any
@@ -9,6 +9,7 @@ from booking.state import MAX_LENGTH, Plan, Slot, checked
 from wraft.core import Refused
 from wraft.web import App, Room
 from wraft.web import html as h
+from wraft.web.text import is_blank, split_list
 
 
 @dataclass
@@ -25,7 +26,12 @@ def view(plan: Plan, room: Room[Plan]) -> h.Element:
     may_edit = room.can_write and room.is_owner
     window = room.local(Window)
     hint = "Who takes what?"
-    name = h.input(value=plan.title, on_change=room.do.rename, placeholder=hint, aria_label="Title")
+    name = h.input(
+        value=plan.title,
+        on_change=lambda title: room.do.rename(visible(title)),
+        placeholder=hint,
+        aria_label="Title",
+    )
     row = editor if window.is_editing else card
     toggle = h.button(
         "Done" if window.is_editing else "Edit slots",
@@ -43,12 +49,21 @@ def view(plan: Plan, room: Room[Plan]) -> h.Element:
     )
 
 
+def visible(text: str) -> str:
+    """Return a text, or "" if it has only invisible characters."""
+    return "" if is_blank(text) else text
+
+
 def add_form(room: Room[Plan]) -> h.Child:
-    """The field for new slots. Several pasted lines become one slot each."""
+    """The field for new slots. Each item of a pasted list becomes a slot."""
     window = room.local(Window)
 
+    def add(label: str) -> Awaitable[None]:
+        return room.do.add(visible(label))
+
     def paste(event: Any) -> None:
-        labels = [line for line in event.clipboardData.getData("text").splitlines() if line.strip()]
+        text = event.clipboardData.getData("text")
+        labels = [item.text for item in split_list(text)]
         window.paste_error = ""
         if len(labels) > 1:
             event.preventDefault()
@@ -57,6 +72,9 @@ def add_form(room: Room[Plan]) -> h.Child:
                     room.do.add(label)
             except Refused as error:
                 window.paste_error = f"Nothing was added. {error}"
+        elif labels and not event.target.value and labels[0] != text.strip():
+            event.preventDefault()
+            event.target.value = labels[0]
 
     entry = h.input(
         name="label",
@@ -70,7 +88,7 @@ def add_form(room: Room[Plan]) -> h.Child:
     return (
         window.paste_error
         and h.p(h.span(window.paste_error), dismiss, class_="notice", role="alert"),
-        h.form(entry, h.button("Add"), on_submit=room.do.add, key="add"),
+        h.form(entry, h.button("Add"), on_submit=add, key="add"),
     )
 
 
@@ -86,7 +104,7 @@ def editor(room: Room[Plan], id: str, slot: Slot) -> h.Element:
         h.input(
             value=slot.label,
             aria_label=f"Label: {slot.label}",
-            on_change=lambda label: room.do.relabel(id, label),
+            on_change=lambda label: room.do.relabel(id, visible(label)),
         ),
         h.button("↑", on_click=lambda: room.do.move(id, -1), aria_label=f"Move up: {slot.label}"),
         h.button("↓", on_click=lambda: room.do.move(id, 1), aria_label=f"Move down: {slot.label}"),

@@ -12,6 +12,7 @@ from todo.state import Todo, TodoState, too_long, trim
 from todo.unsaved import NAME
 from wraft.web import Room
 from wraft.web import html as h
+from wraft.web.text import ListItem, is_blank, split_list
 
 ADDED_FOR = 4  # seconds
 UNDO_FOR = 12  # seconds
@@ -61,30 +62,44 @@ class Window:
 def add(room: Room[TodoState], title: str) -> None:
     """Add an item. A title that is too long stays in the input."""
     window = room.local(Window)
-    added = trim(title)
-    window.typed = title if too_long(title) else ""
+    added = _visible(title)
+    window.typed = title if too_long(added) else ""
     if added and not window.typed:
         room.do.add(added)
         window.added = [added]
         _clear_later(room, ADDED_FOR, window.added)
 
 
+def _visible(text: str) -> str:
+    return "" if is_blank(text) else trim(text)
+
+
 def paste(room: Room[TodoState], event: Any) -> None:
-    """Add an item for each pasted line, if there are several. Too long ones stay in the input."""
-    lines = event.clipboardData.getData("text").splitlines()
-    titles = [trim(line) for line in lines if trim(line)]
-    if len(titles) < 2:
-        return
-    before = set(room.optimistic_state.todos)
-    for title in titles:
-        if not too_long(title):
-            room.do.add(title)
-    added = {id: todo for id, todo in room.optimistic_state.todos.items() if id not in before}
+    """Add the items of a pasted list. A single one, and too long ones, stay in the input."""
+    text = event.clipboardData.getData("text")
+    items = split_list(text)
+    if len(items) > 1:
+        _add_all(room, [item for item in items if not too_long(item.text)])
+        rest = " ".join(item.text for item in items if too_long(item.text))
+    elif items and not event.target.value and items[0].text != text.strip():
+        rest = items[0].text
+    else:
+        return  # After other text, a dash is no bullet.
     event.preventDefault()
-    if added:
-        _offer_undo(room, f"Added {_in_words(added)}.", commands.remove_all(added), added)
-    if rest := " ".join(filter(too_long, titles)):
+    if rest:
         room.local(Window).typed = event.target.value = trim(f"{event.target.value} {rest}")
+
+
+def _add_all(room: Room[TodoState], items: list[ListItem]) -> None:
+    added: dict[str, Todo] = {}
+    for title, checked in items:
+        command: Any = TodoState.add(title)
+        room.propose(command)
+        if checked:
+            room.do.set_completed(command.id, completed=True)
+        added[command.id] = Todo(title, checked)
+    text = f"Added {_in_words(added)}."
+    _offer_undo(room, text, commands.remove_all(added), added)
 
 
 def begin_rename(room: Room[TodoState], name: str) -> None:
@@ -97,7 +112,7 @@ def rename(room: Room[TodoState]) -> None:
     """Save the name that the user has typed."""
     window = room.local(Window)
     old = window.old_name
-    if window.name is not None and (name := trim(window.name)) != old:
+    if window.name is not None and (name := _visible(window.name)) != old:
         unsaved.retry(room, NAME, name, old)
         if old:
             _offer_undo(room, f"Renamed “{old}”.", [TodoState.rename(old, name)], [NAME])
@@ -107,7 +122,7 @@ def rename(room: Room[TodoState]) -> None:
 def save_name_so_far(room: Room[TodoState]) -> None:
     """Save the name unless it is empty, and keep editing."""
     window = room.local(Window)
-    if (name := window.name) and trim(name):
+    if (name := window.name) and not is_blank(name):
         rename(room)
         window.name, window.old_name = name, trim(name)
 
@@ -179,7 +194,7 @@ def save_edit_so_far(room: Room[TodoState]) -> None:
 def _title_of(edit: Edit) -> str:
     title = trim(edit.text)
     # The field wraps, but a new title is one line.
-    return title if title == edit.old.title else " ".join(title.splitlines())
+    return title if title == edit.old.title else " ".join(_visible(title).splitlines())
 
 
 def retry(room: Room[TodoState], id: str, title: str) -> None:
