@@ -117,7 +117,7 @@ def test_each_pasted_line_becomes_a_slot(visit: Visit[Plan]) -> None:
     event.preventDefault.assert_called_once()
 
 
-@pytest.mark.parametrize(("typed", "expected"), [("", "Saw"), ("Tool ", "Tool ")])
+@pytest.mark.parametrize("typed, expected", [("", "Saw"), ("Tool ", "Tool ")])
 def test_a_single_pasted_line_loses_its_bullet_only_in_an_empty_field(
     visit: Visit[Plan], typed: str, expected: str
 ) -> None:

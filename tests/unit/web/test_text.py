@@ -23,7 +23,7 @@ TEXTS = [
     "❤\ufe0f",
     "*\ufe0f\u20e3 key",
     "🏴\U000e0067\U000e0062\U000e0073\U000e0063\U000e0074\U000e007f",
-    "کتاب\u200cها",
+    "می\u200cخرم",
     "അവന്\u200d",
     "\u200fUSB כבל",
 ]
@@ -52,7 +52,7 @@ def test_a_line_that_shows_nothing_is_no_item(blank: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("pasted", "expected"),
+    "pasted, expected",
     [
         ('"Milk\n(oat)"\r\nTea\r\n', ["Milk (oat)", "Tea"]),
         ('\ufeff"Milk\r\n\r\n(oat)"', ["Milk (oat)"]),

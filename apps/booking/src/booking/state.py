@@ -43,6 +43,7 @@ class Plan(Struct):
             raise Refused("A slot needs a label.")
         if (slot := self.slots.get(id)) and slot.label != label:
             self.slots[id] = Slot(label, slot.holder, slot.name)
+            # i18n
             self._notify(slot.holder, f"Your slot “{slot.label}” is now called “{label}”.")
 
     @command
@@ -87,6 +88,7 @@ class Plan(Struct):
             self.slots[id] = Slot(slot.label)
             if context.sender != holder:
                 self.freed[id] = holder
+                # i18n
                 self._notify(holder, f"The organiser has freed your slot “{slot.label}”.")
 
     @command

@@ -12,6 +12,7 @@ from todo.state import Todo, TodoState, too_long, trim
 from todo.unsaved import NAME
 from wraft.web import Room
 from wraft.web import html as h
+from wraft.web.i18n import _, ngettext
 from wraft.web.text import ListItem, is_blank, split_list
 
 ADDED_FOR = 4  # seconds
@@ -98,7 +99,10 @@ def _add_all(room: Room[TodoState], items: list[ListItem]) -> None:
         if checked:
             room.do.set_completed(command.id, completed=True)
         added[command.id] = Todo(title, checked)
-    text = f"Added {_in_words(added)}."
+    if title := _only_title(added):
+        text = _("Added “{title}”.", title=title)
+    else:
+        text = ngettext("Added {n} item.", "Added {n} items.", len(added))
     _offer_undo(room, text, commands.remove_all(added), added)
 
 
@@ -115,7 +119,8 @@ def rename(room: Room[TodoState]) -> None:
     if window.name is not None and (name := _visible(window.name)) != old:
         unsaved.retry(room, NAME, name, old)
         if old:
-            _offer_undo(room, f"Renamed “{old}”.", [TodoState.rename(old, name)], [NAME])
+            text = _("Renamed “{name}”.", name=old)
+            _offer_undo(room, text, [TodoState.rename(old, name)], [NAME])
     window.name = None
 
 
@@ -174,7 +179,8 @@ def save_edit(room: Room[TodoState]) -> None:
                 unsaved.forget(room, id)
         elif title:
             room.do.retitle(id, title, old)
-            _offer_undo(room, f"Changed “{old}”.", [TodoState.retitle(id, old, title)], [id])
+            text = _("Changed “{title}”.", title=old)
+            _offer_undo(room, text, [TodoState.retitle(id, old, title)], [id])
             unsaved.dismiss(room, id)
         else:
             remove(room, id, old)
@@ -214,8 +220,18 @@ def mark_all(room: Room[TodoState], completed: bool) -> None:
     done = commands.mark_all(seen, completed)
     for command in done:
         room.propose(command)
-    text = f"Marked {_in_words(seen)} as {unsaved.status(completed)}."
+    text = _describe_marking(seen, completed)
     _offer_undo(room, text, commands.mark_all(marked, not completed), seen, done)
+
+
+def _describe_marking(todos: dict[str, Todo], completed: bool) -> str:
+    if title := _only_title(todos):
+        if completed:
+            return _("Marked “{title}” as complete.", title=title)
+        return _("Marked “{title}” as active.", title=title)
+    if completed:
+        return ngettext("Marked {n} item as complete.", "Marked {n} items as complete.", len(todos))
+    return ngettext("Marked {n} item as active.", "Marked {n} items as active.", len(todos))
 
 
 def mark(room: Room[TodoState], id: str, completed: bool) -> None:
@@ -251,11 +267,15 @@ def _seen_items(room: Room[TodoState]) -> dict[str, Todo]:
 
 def _offer_to_restore(room: Room[TodoState], removed: dict[str, Todo], done: list[Command]) -> None:
     restore = commands.restore(list(room.optimistic_state.todos), removed)
-    _offer_undo(room, f"Deleted {_in_words(removed)}.", restore, removed, done)
+    if title := _only_title(removed):
+        text = _("Deleted “{title}”.", title=title)
+    else:
+        text = ngettext("Deleted {n} item.", "Deleted {n} items.", len(removed))
+    _offer_undo(room, text, restore, removed, done)
 
 
-def _in_words(todos: dict[str, Todo]) -> str:
-    return f"“{next(iter(todos.values())).title}”" if len(todos) == 1 else f"{len(todos)} items"
+def _only_title(todos: dict[str, Todo]) -> str:
+    return next(iter(todos.values())).title if len(todos) == 1 else ""
 
 
 def _offer_undo(
@@ -328,8 +348,8 @@ def allow_dragging(room: Room[TodoState], node: Any) -> None:
         room.refresh()
 
     # A finger leaves the focus in the input, to which Chromium would scroll when the drag starts.
-    on_choose = ffi.create_proxy(lambda _: js.document.activeElement.blur())
-    on_start = ffi.create_proxy(lambda _: setattr(window, "dragging", True))
+    on_choose = ffi.create_proxy(lambda _event: js.document.activeElement.blur())
+    on_start = ffi.create_proxy(lambda _event: setattr(window, "dragging", True))
     on_end = ffi.create_proxy(drop)
 
     def prepare(_event: Any) -> None:

@@ -13,17 +13,19 @@ from todo.unsaved import NAME, Note
 from wraft.core import Call
 from wraft.web import App, Person, Room
 from wraft.web import html as h
+from wraft.web.i18n import N_, _, language, localize, ngettext
 
-HINT = "What needs to be done?"
-FILTERS = {"/": "All", "/active": "Active", "/completed": "Completed"}
+HINT = N_("What needs to be done?")
+FILTERS = {"/": N_("All"), "/active": N_("Active"), "/completed": N_("Completed")}
 MAX_ROWS = 500  # until the user asks for all; 10,000 rows take seconds to draw
 # Other schemes, such as javascript:, could run code. Final punctuation belongs to the sentence.
 ADDRESS = re.compile(r"\b(https?://(?:[^\s<>()]|\([^\s<>()]*\))+(?<![.,;:!?'\"”]))", re.IGNORECASE)
+NUMBER = re.compile(r"(\d(?:\D?\d)*)")  # with the separators of any language
 CHOICES: dict[unsaved.Kind, tuple[str, str]] = {
-    "failure": ("Try again", "Discard"),
-    "conflict": ("Keep mine", "Keep theirs"),
-    "removal": ("Delete anyway", "Keep it"),
-    "mark": ("Mark anyway", "Leave it"),
+    "failure": (N_("Try again"), N_("Discard")),
+    "conflict": (N_("Keep mine"), N_("Keep theirs")),
+    "removal": (N_("Delete anyway"), N_("Keep it")),
+    "mark": (N_("Mark anyway"), N_("Leave it")),
 }
 
 text_input = partial(h.input, dir="auto", autocomplete="off", enterkeyhint="done")
@@ -54,7 +56,7 @@ def view(state: TodoState, room: Room[TodoState]) -> h.Child:
         on_change=partial(actions.mark_all, room),
     )
     items = h.section(
-        room.can_write and (toggle_all, h.label("Mark all as complete", for_="toggle-all")),
+        room.can_write and (toggle_all, h.label(_("Mark all as complete"), for_="toggle-all")),
         len(chosen) > MAX_ROWS and earlier_items(len(chosen), window),
         h.ul(
             window.rows,
@@ -65,7 +67,9 @@ def view(state: TodoState, room: Room[TodoState]) -> h.Child:
         class_="main",
         hidden=empty,
     )
-    bottom = h.p("The list is empty.", class_="empty") if empty else footer(active, completed, room)
+    bottom = (
+        h.p(_("The list is empty."), class_="empty") if empty else footer(active, completed, room)
+    )
     paper = h.div(
         NAME in refused and name_prompt(refused_name, state.name, refused[NAME], room),
         room.can_write and header(room),
@@ -75,7 +79,7 @@ def view(state: TodoState, room: Room[TodoState]) -> h.Child:
         class_="paper",
     )
     look = ["todoapp", not room.can_write and "read-only"]
-    return h.main(heading(state.name, room), paper, class_=look), CREDITS
+    return h.main(heading(state.name, room), paper, class_=look), info(language())
 
 
 def _ignore_second_click(event: Any) -> None:
@@ -93,16 +97,16 @@ def heading(name: str, room: Room[TodoState]) -> h.Element:
     set_name = partial(setattr, window, "name")
     save = partial(actions.rename, room)
     if window.name is None:
-        text = name or "todos"
+        text = name or _("todos")
         size = f"--length: {len(text)}"
         if not room.can_write:
             return h.h1(h.span(text, style=size))
         begin = partial(actions.begin_rename, room, name)
-        return h.h1(button(text, title="Name this list", style=size, on_click=begin))
+        return h.h1(button(text, title=_("Name this list"), style=size, on_click=begin))
     return h.h1(
         text_input(
-            aria_label="Name of this list",
-            placeholder="Name of this list",
+            aria_label=_("Name of this list"),
+            placeholder=_("Name of this list"),
             maxlength=MAX_NAME_LENGTH,
             value=window.name,
             autofocus=True,
@@ -117,8 +121,12 @@ def heading(name: str, room: Room[TodoState]) -> h.Element:
 def name_prompt(mine: str, theirs: str, note: Note, room: Room[TodoState]) -> h.Element:
     """A name that was refused, and what the user can do."""
     retry = partial(unsaved.retry, room, NAME, mine, theirs)
+    if mine:
+        text = _("Your name for this list: “{name}”", name=mine)
+    else:
+        text = _("You removed this list's name")
     return h.div(
-        h.strong(f"Your name for this list: “{mine}”" if mine else "You removed this list's name"),
+        h.strong(text),
         " ",
         prompt(note, retry, partial(unsaved.forget, room, NAME)),
         class_="note refused-name",
@@ -129,12 +137,12 @@ def name_prompt(mine: str, theirs: str, note: Note, room: Room[TodoState]) -> h.
 def header(room: Room[TodoState]) -> h.Element:
     """Why a text is too long, and the input for new items."""
     window = room.local(Window)
-    notice = too_long(window.edit.text if window.edit else window.typed)
+    notice = localize(too_long(window.edit.text if window.edit else window.typed))
     field = text_input(
         class_="new-todo",
         name="title",
-        placeholder=f"Added “{window.added[0]}”" if window.added else HINT,
-        aria_label=HINT,
+        placeholder=_("Added “{title}”", title=window.added[0]) if window.added else _(HINT),
+        aria_label=_(HINT),
         aria_describedby="todo-notice",
         aria_invalid=bool(too_long(window.typed)),
         value=window.typed,
@@ -143,7 +151,7 @@ def header(room: Room[TodoState]) -> h.Element:
         on_paste=h.with_event(partial(actions.paste, room)),
     )
     # The input keeps the focus, so that a phone's keyboard stays open for the next item.
-    add = h.button("Add", class_="add", on_mousedown=h.with_event(lambda e: e.preventDefault()))
+    add = h.button(_("Add"), class_="add", on_mousedown=h.with_event(lambda e: e.preventDefault()))
     return h.header(
         h.p(notice or None, class_="notice", id="todo-notice", role="status"),
         h.form(field, add, on_submit=partial(actions.add, room)),
@@ -155,7 +163,7 @@ def undo_offer(room: Room[TodoState]) -> h.Element:
     """The offer to undo the latest action."""
     offers = room.local(Window).undo
     # Each offer has its own button, so that a double click cannot reach the next one.
-    undo = button("Undo", key=len(offers), on_click=partial(actions.undo, room))
+    undo = button(_("Undo"), key=len(offers), on_click=partial(actions.undo, room))
     offer = (h.span(offers[-1].text), " ", undo) if offers else None
     watch = partial(actions.watch_attention, room)
     return h.p(offer, class_="undo", role="status", hidden=not offer, on_mount=watch)
@@ -190,9 +198,15 @@ def visible(todos: dict[str, Todo], refused: dict[str, Note], window: Window) ->
 def earlier_items(total: int, window: Window) -> h.Element:
     """How much of a very long list is shown, and the button that shows or hides the rest."""
     toggle = partial(setattr, window, "shows_all", not window.shows_all)
-    label = f"{'Hide' if window.shows_all else 'Show'} earlier items"
+    label = _("Hide earlier items") if window.shows_all else _("Show earlier items")
+    text = ngettext(
+        "Showing {shown:,} of {n:,} item.",
+        "Showing {shown:,} of {n:,} items.",
+        total,
+        shown=len(window.shown),
+    )
     return h.p(
-        h.span(f"Showing {len(window.shown):,} of {total:,} items."),
+        h.span(text),
         button(label, key=label, on_click=toggle),
         class_="earlier",
     )
@@ -230,11 +244,13 @@ def row(  # noqa: PLR0917  (keywords would slow down a long list)
         type="checkbox",
         checked=todo.completed,
         disabled=note and note.missing and failed,  # It can only be sent again or discarded.
-        aria_label=f"Completed: {todo.title}",
+        aria_label=_("Completed: {title}", title=todo.title),
         aria_describedby=note and f"note-{id}",
         on_change=partial(actions.mark, room, id),
     )
-    destroy = button(class_="destroy", aria_label=f"Delete: {todo.title}", on_click=remove)
+    destroy = button(
+        class_="destroy", aria_label=_("Delete: {title}", title=todo.title), on_click=remove
+    )
     return h.li(
         h.div(
             toggle,
@@ -275,7 +291,7 @@ def with_links(title: str) -> h.Child:
 def remark(room: Room[TodoState], id: str, todo: Todo, note: Note) -> h.Child:
     """Show that an item is pending, or why its change was refused and what the user can do."""
     if not note.error:
-        return "waiting…"
+        return _("waiting…")
     dismiss = partial(unsaved.dismiss, room, id)
     if note.kind == "removal":
         return prompt(note, partial(actions.remove, room, id, todo.title), dismiss)
@@ -291,8 +307,8 @@ def prompt(note: Note, retry: Callable[[], None], discard: Callable[[], None]) -
     # The keys keep a double click from also answering a prompt that follows this one.
     return (
         h.span(note.error),
-        button(yes, key=f"yes {note.error}", class_="retry", on_click=retry),
-        button(no, key=f"no {note.error}", class_="discard", on_click=discard),
+        button(_(yes), key=f"yes {note.error}", class_="retry", on_click=retry),
+        button(_(no), key=f"no {note.error}", class_="discard", on_click=discard),
     )
 
 
@@ -304,7 +320,7 @@ def edit_field(edit: actions.Edit, room: Room[TodoState]) -> h.Element:
         rows=1,
         dir="auto",
         enterkeyhint="done",
-        aria_label=f"New text for: {edit.old.title}",
+        aria_label=_("New text for: {title}", title=edit.old.title),
         aria_invalid=bool(too_long(edit.text)),
         value=edit.text,
         autofocus=edit.focus,
@@ -318,7 +334,11 @@ def edit_field(edit: actions.Edit, room: Room[TodoState]) -> h.Element:
 def editor_frame(people: tuple[Person, ...]) -> h.Element:
     """Who else edits an item: "Ada is editing", or "Ada, Ben and Cleo are editing"."""
     *others, last = (person.name for person in people)
-    text = f"{', '.join(others)} and {last} are editing" if others else f"{last} is editing"
+    if others:
+        # Translators: {names} is one name, or several with commas between them.
+        text = _("{names} and {name} are editing", names=", ".join(others), name=last)
+    else:
+        text = _("{name} is editing", name=last)
     return h.div(h.span(text), class_="editor", style=f"--colour: {people[0].colour}")
 
 
@@ -327,38 +347,49 @@ def footer(active: int, completed: int, room: Room[TodoState]) -> h.Element:
     chosen = room.route if room.route in FILTERS else "/"
     selected = {"class_": "selected", "aria_current": "page"}
     links = (
-        h.li(h.a(label, href=room.link(route), **(selected if route == chosen else {})))
+        h.li(h.a(_(label), href=room.link(route), **(selected if route == chosen else {})))
         for route, label in FILTERS.items()
     )
     clear = partial(actions.clear_completed, room)
     return h.footer(
-        h.span(h.strong(active), f" item{'' if active == 1 else 's'} left", class_="todo-count"),
+        h.span(counter(active), class_="todo-count"),
         h.ul(links, class_="filters"),
         room.can_write
         and completed > 0
-        and button("Clear completed", class_="clear-completed", on_click=clear),
+        and button(_("Clear completed"), class_="clear-completed", on_click=clear),
         class_="footer",
     )
 
 
-_link = partial(h.a, target="_blank", rel="noreferrer")
-CREDITS = h.footer(
-    h.p("Double-click an item to edit it, and drag it to move it", class_="for-mouse"),
-    h.p("On a keyboard: F2 edits, Alt with an arrow moves", class_="for-mouse"),
-    h.p("Tap an item twice to edit it, and hold it to move it", class_="for-touch"),
-    h.p("To name the list, click its heading", class_="for-mouse"),
-    h.p("To name the list, tap its heading", class_="for-touch"),
-    h.p("Only people with the link can read it"),
-    h.p(  # The licence of the stylesheet requires this.
-        ("Design: ", _link("TodoMVC", href="https://todomvc.com"), ", "),
-        _link("todomvc-app-css", href="https://github.com/tastejs/todomvc-app-css"),
-        (" © ", _link("Sindre Sorhus", href="https://sindresorhus.com"), ", "),
-        _link("CC BY 4.0", href="https://creativecommons.org/licenses/by/4.0/"),
-        ", with changes",
-    ),
-    class_="info",
-    key="credits",
-)
+def counter(active: int) -> h.Child:
+    """How many items are left. The number is bold, wherever the language puts it."""
+    parts = NUMBER.split(ngettext("{n} item left", "{n} items left", active), maxsplit=1)
+    return [h.strong(part) if place == 1 else part for place, part in enumerate(parts) if part]
+
+
+@h.memo
+def info(_language: str) -> h.Element:
+    """Hints, and the credits that the licence of the stylesheet requires."""
+    link = partial(h.a, target="_blank", rel="noreferrer")
+    sources = (
+        (link("TodoMVC", href="https://todomvc.com"), ", "),
+        link("todomvc-app-css", href="https://github.com/tastejs/todomvc-app-css"),
+        (" © ", link("Sindre Sorhus", href="https://sindresorhus.com"), ", "),
+        link("CC BY 4.0", href="https://creativecommons.org/licenses/by/4.0/"),
+    )
+    # Translators: {sources} are links to the stylesheet, its author and its licence.
+    before, _placeholder, after = _("Design: {sources}, with changes").partition("{sources}")
+    return h.footer(
+        h.p(_("Double-click an item to edit it, and drag it to move it"), class_="for-mouse"),
+        h.p(_("On a keyboard: F2 edits, Alt with an arrow moves"), class_="for-mouse"),
+        h.p(_("Tap an item twice to edit it, and hold it to move it"), class_="for-touch"),
+        h.p(_("To name the list, click its heading"), class_="for-mouse"),
+        h.p(_("To name the list, tap its heading"), class_="for-touch"),
+        h.p(_("Only people with the link can read it")),
+        h.p(before, sources, after),
+        class_="info",
+        key="credits",
+    )
 
 
 def missing_items(
@@ -370,7 +401,8 @@ def missing_items(
     under another title, the item gets a new one, which is the same for everybody.
     """
     if other.name not in ("", state.name):  # The current name may be the newer one.
-        yield f"Name: {other.name}", None if state.name else TodoState.rename(other.name, "")
+        text = _("Name: {name}", name=other.name)
+        yield text, None if state.name else TodoState.rename(other.name, "")
     for old_id, todo in other.todos.items():
         id = old_id
         while id in state.todos and state.todos[id].title != todo.title:

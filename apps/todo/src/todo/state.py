@@ -169,6 +169,7 @@ def too_long(title: str) -> str:
     length = len(trim(title))
     if length <= MAX_TITLE_LENGTH:
         return ""
+    # i18n
     return f"A title has at most {MAX_TITLE_LENGTH} characters; this one has {length}."
 
 

@@ -9,10 +9,12 @@ from typing import Any, Literal, NamedTuple
 
 from msgspec import Struct
 
-from todo.state import CHANGED, DELETED, Changed, Todo, TodoState
+from todo.state import DELETED, Changed, Todo, TodoState
 from wraft.core import CommandFailed, OutcomeUnknown, RaftError, is_call
+from wraft.core.errors import QuotaExceeded
 from wraft.web import Room
 from wraft.web.app import Change
+from wraft.web.i18n import _, localize
 
 NAME = ""
 """Stands for the list's name where an item's id is expected."""
@@ -24,7 +26,7 @@ class Note(Struct, frozen=True):
     """The unsaved status of an item."""
 
     pending: bool = False  # it has a pending change
-    error: str = ""  # why its change was refused
+    error: str = ""  # why its change was refused, in the page's language
     missing: bool = False  # the list does not have it
     kind: Kind = "failure"  # the first two are about a text
 
@@ -129,22 +131,26 @@ def _text_note(change: Change, theirs: str | None) -> Note:
     if not _is_conflict(change.error):
         return Note(error=_describe(change.error))
     if theirs is None:
-        return Note(error=DELETED)
+        return Note(error=localize(DELETED))
     if not theirs:
-        message = "Not saved: somebody else has removed the name."
+        message = _("Not saved: somebody else has removed the name.")
     elif isinstance(change.error, Changed):
-        message = f"{CHANGED} to “{theirs}”."
+        message = _("Not saved: somebody else has changed this to “{text}”.", text=theirs)
     else:
-        message = f"Not saved: somebody else had deleted this. It is back as “{theirs}”."
+        message = _(
+            "Not saved: somebody else had deleted this. It is back as “{text}”.", text=theirs
+        )
     return Note(error=message, kind="conflict")
 
 
 def _describe(error: RaftError | None) -> str:
+    if isinstance(error, QuotaExceeded):
+        return _("Not saved: there is no room for more. Delete something, then try again.")
     if isinstance(error, CommandFailed):
-        return str(error)
+        return localize(str(error))
     if isinstance(error, OutcomeUnknown):
-        return "Perhaps not saved."
-    return "Not saved: another device has an older version of this page."
+        return _("Perhaps not saved.")
+    return _("Not saved: another device has an older version of this page.")
 
 
 def _spared_items(room: Room[TodoState], failed: list[Change]) -> dict[str, Note]:
@@ -179,23 +185,28 @@ def _find_spared(change: Change, todos: dict[str, Todo]) -> dict[str, Note]:
     notes = {}
     for id, old in seen.items():
         todo = todos.get(id, old)
-        cause = f"somebody else has changed this from “{old.title}”"
         if completed is not None:
             if todo.title != old.title and todo.completed != completed:
-                message = f"Not marked as {status(completed)}: {cause}."
-                notes[id] = Note(error=message, kind="mark")
+                notes[id] = Note(error=_why_not_marked(old.title, completed), kind="mark")
         elif id in todos:
-            if todo == old:
-                cause = "somebody else had changed this for a while"
-            elif todo.title == old.title:
-                cause = f"somebody else has marked this as {status(todo.completed)}"
-            notes[id] = Note(error=f"Not deleted: {cause}.", kind="removal")
+            notes[id] = Note(error=_why_not_deleted(old, todo), kind="removal")
     return notes
 
 
-def status(completed: bool) -> str:
-    """Return the page's word for whether an item is completed."""
-    return "complete" if completed else "active"
+def _why_not_marked(old: str, completed: bool) -> str:
+    if completed:
+        return _("Not marked as complete: somebody else has changed this from “{old}”.", old=old)
+    return _("Not marked as active: somebody else has changed this from “{old}”.", old=old)
+
+
+def _why_not_deleted(old: Todo, todo: Todo) -> str:
+    if todo == old:
+        return _("Not deleted: somebody else had changed this for a while.")
+    if todo.title != old.title:
+        return _("Not deleted: somebody else has changed this from “{old}”.", old=old.title)
+    if todo.completed:
+        return _("Not deleted: somebody else has marked this as complete.")
+    return _("Not deleted: somebody else has marked this as active.")
 
 
 def dismiss(room: Room[TodoState], id: str) -> None:
