@@ -72,6 +72,26 @@ def dev(folder: Path, port: int | None, *, no_open: bool) -> None:
         print()
 
 
+@web.command()
+@click.argument("arguments", metavar="[APP] [LANGUAGE]...", nargs=-1)
+def translate(arguments: Sequence[str]) -> None:
+    """Create or update an app's translations, such as locales/de.po.
+
+    APP is a folder, or a name in apps/ (default: .). A LANGUAGE is a tag such as de or pt-BR
+    (default: all that the app has). No translation is ever deleted.
+    """
+    from wraft.web._tools.builder import languages, project  # noqa: PLC0415  (it needs an extra)
+
+    root = project.find_root(Path.cwd())
+    try:
+        folder, tags = project.find_app(arguments[0] if arguments else ".", root), arguments[1:]
+    except BuildError:
+        if not Path("pyproject.toml").is_file() or not re.fullmatch(r"[\w-]+", arguments[0]):
+            raise
+        folder, tags = Path.cwd(), arguments
+    languages.update_translations(project.read_app(folder), tags, _say)
+
+
 def release(name: str, sites: Sequence[Path], discard: Sequence[str], mode: Mode) -> None:
     """Run `wraft release` for an app."""
     from wraft.web._tools.builder import (  # noqa: PLC0415  (it needs an extra)

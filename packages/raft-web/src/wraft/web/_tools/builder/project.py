@@ -25,6 +25,9 @@ _NAME: Final = re.compile(r"[a-z0-9][a-z0-9_-]{0,31}")
 _Origin = Annotated[str, msgspec.Meta(pattern=r"^https?://[\w.*-]+(:\d+)?$")]
 _RESERVED: Final = frozenset({"check", "packages", "pyodide", "static"})
 
+LOCALES: Final = "locales"
+"""The folder of an app's `.po` files."""
+
 
 class App(msgspec.Struct, frozen=True):
     """An app's project, with the table `[tool.wraft]` of its `pyproject.toml`."""
@@ -50,6 +53,8 @@ class App(msgspec.Struct, frozen=True):
     """The JavaScript module that draws the app. Its whole folder is published."""
     view_source: Path | None = None
     """The module from which Vite makes `view`."""
+    language: str = ""
+    """The language in which its own text is written, if it declares one."""
 
 
 class _Table(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -66,6 +71,7 @@ class _Table(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     trusted_origins: tuple[_Origin, ...] = ()
     view: str = ""
     view_source: str = ""
+    language: str = ""
 
 
 def read_app(folder: Path) -> App:
@@ -133,6 +139,7 @@ def read_app(folder: Path) -> App:
         state=next(iter(states), ""),
         view=folder / table.view if table.view else None,
         view_source=_find_file(folder, "view", table.view_source) if table.view_source else None,
+        language=table.language,
     )
 
 
@@ -211,6 +218,11 @@ def files_of(folder: Path) -> Iterator[Path]:
         name = path.relative_to(folder).as_posix()
         if path.is_file() and "__pycache__" not in path.parts and not is_hidden(name):
             yield path
+
+
+def translation_files(folder: Path) -> list[Path]:
+    """Return an app's `.po` files, without the hidden copies that editors make."""
+    return sorted(path for path in (folder / LOCALES).glob("*.po") if not is_hidden(path.name))
 
 
 def sources_of(folder: Path) -> list[Path]:
