@@ -6,6 +6,7 @@ import shlex
 from collections.abc import Iterable, Sequence
 from functools import reduce
 from gettext import c2py
+from pathlib import Path
 from typing import Final
 
 from babel.messages import Catalog, Message
@@ -69,14 +70,8 @@ def update_translations(app: App, tags: Sequence[str], say: Say) -> None:
     everything = [*translations.own, *_in_shell_context(shell_messages())]
     for tag in dict.fromkeys(tags or translations.files):
         file = translations.files[tag]
-        is_new = not file.path.exists()
-        if is_new and not tags and not translations.needed(tag):
-            continue
-        has_changed = file.write(file.updated(translations.offered(tag), everything))
-        entries = PoFile(file.path, tag).entries.values()
-        empty = sum(entry.fuzzy or not is_translated(entry) for entry in entries)
-        outcome = "was created" if is_new else "was updated" if has_changed else "is up to date"
-        say(f"{file.path} {outcome}: {empty} of {len(entries)} entries are empty or fuzzy")
+        if tags or file.path.exists() or translations.needed(tag):
+            say(file.update(translations.offered(tag), everything))
 
 
 class _Translations:
@@ -86,7 +81,7 @@ class _Translations:
         self._app = app
         setting = f"{app.folder}/pyproject.toml"
         self._source = parse_tag(app.language, setting) if app.language else _ENGLISH
-        paths = {}
+        paths: dict[str, Path] = {}
         for path in translation_files(app.folder):
             tag = parse_tag(path.stem, path)
             if (other := paths.setdefault(tag, path)) != path:
@@ -108,6 +103,10 @@ class _Translations:
             nouns = {NOUN: DEFAULT_NOUN, NOUN_PLURAL: f"{DEFAULT_NOUN}s"}
             shell.append(Catalogue({key: {DEFAULT_NOUN: (word,)} for key, word in nouns.items()}))
         own = []
+        if base_of(tag) == base_of(self._source) and self.files[tag].plural_rule == "(n > 1)":
+            # For 0, `ngettext` would choose the plural, as in English.
+            plurals = {key_of(m)[1]: as_forms(m.id) for m in self.own if m.pluralizable}
+            own.append(Catalogue({"": plurals}, "n > 1"))
         for file in files:
             entries = file.entries.values()
             overrides = [_without_shell_context(entry) for entry in entries if _is_shell(entry)]

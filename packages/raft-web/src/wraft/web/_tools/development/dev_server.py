@@ -41,6 +41,7 @@ from wraft.web._tools.builder.project import (
     find_root,
     private_in,
     read_app,
+    translation_files,
 )
 from wraft.web._tools.builder.serve import Site, free_port, response_head
 from wraft.web._tools.builder.site import Options, build
@@ -90,7 +91,7 @@ class DevSite:
         self._say = say
         self._cache = default_cache(find_root(self.path, Path.cwd()))
         self._seen: dict[Path, tuple[int, int]] = {}
-        self._project = b""
+        self._built_from: dict[Path, bytes] | None = None
         self.view_server = ""
         """The origin of the view's own development server, if it has one."""
         self.app: App
@@ -101,8 +102,7 @@ class DevSite:
 
         :raises BuildError: it cannot be built
         """
-        with suppress(FileNotFoundError):  # `read_app` explains it
-            self._project = (self.path / "pyproject.toml").read_bytes()
+        settings, self._built_from = self._read_settings(), None
         self.app = read_app(self.path)
         self._seen = self._scan()
         digest = hashlib.sha256(str(self.path).encode()).hexdigest()[:8]
@@ -111,26 +111,35 @@ class DevSite:
             apps=(str(self.path),), out=self.folder, is_local=True, view_server=self.view_server
         )
         build(options, self._say)
+        self._built_from = settings
         self._update()
 
     def refresh(self) -> bool:
         """Update the site if a file has changed since the last call; return whether one has.
 
-        :raises BuildError: the project's settings have changed, and are wrong
+        :raises BuildError: the project's settings or translations are wrong
         """
         seen = self._scan()
         if seen == self._seen:
             return False
         self._seen = seen
-        if (self.path / "pyproject.toml").read_bytes() != self._project:
+        if self._read_settings() != self._built_from:
             self.build()
         else:
             self._update()
         return True
 
+    def _read_settings(self) -> dict[Path, bytes]:
+        """Return the files whose change needs a new build."""
+        contents = {}
+        for path in (self.path / "pyproject.toml", *translation_files(self.path)):
+            with suppress(OSError):  # The build explains it.
+                contents[path] = path.read_bytes()
+        return contents
+
     def _scan(self) -> dict[Path, tuple[int, int]]:
         found = {}
-        paths = list(files_of(self.path))
+        paths = [*files_of(self.path), *translation_files(self.path)]
         if self.app.view and not self.view_server:
             paths += self.app.view.parent.rglob("*")
         for path in paths:

@@ -56,9 +56,7 @@ class PoFile:
         self.tag = tag
         self.entries: dict[Key, Message] = {}
         self.obsolete: list[Message] = []
-        default = get_plural(locale_of(tag))
-        self.plural_count: int = default.num_plurals
-        self.plural_rule: str = default.plural_expr
+        self.plural_count, self.plural_rule = _usual_plural(tag)
         self._header: Message | None = None
         self._last_comments: list[str] = []
         try:
@@ -134,6 +132,18 @@ class PoFile:
             )
         self.plural_count, self.plural_rule = int(match[1]), match[2].strip()
 
+    def update(self, wanted: Iterable[Message], optional: Iterable[Message] = ()) -> str:
+        """Write the result of `updated`, and return a line that says what is left to translate.
+
+        :raises BuildError: the file cannot be written
+        """
+        is_new = not self.path.exists()
+        has_changed = self._write(self.updated(wanted, optional))
+        entries = PoFile(self.path, self.tag).entries.values()
+        empty = sum(entry.fuzzy or not is_translated(entry) for entry in entries)
+        outcome = "was created" if is_new else "was updated" if has_changed else "is up to date"
+        return f"{self.path} {outcome}: {empty} of {len(entries)} entries are empty or fuzzy"
+
     def updated(self, wanted: Iterable[Message], optional: Iterable[Message] = ()) -> str:
         """Return the file's text, with an entry for each wanted message.
 
@@ -178,11 +188,8 @@ class PoFile:
         write_po(output, _Entries(messages, self.plural_count), width=0, include_lineno=False)
         return output.getvalue().decode()
 
-    def write(self, text: str) -> bool:
-        """Replace the file atomically, unless it already has this text. Return whether it changed.
-
-        :raises BuildError: it cannot be written
-        """
+    def _write(self, text: str) -> bool:
+        """Replace the file atomically, unless it already has this text. Return whether it did."""
         path = self.path.resolve()
         temporary = path.with_name(f".{path.name}.{os.getpid()}")
         try:
@@ -228,6 +235,17 @@ def _successors(keyword: str) -> tuple[str, ...]:
         case "msgstr":
             return "msgid", "msgctxt"
     return "msgid", "msgctxt", f"msgstr[{int(keyword[len('msgstr[') : -1]) + 1}]"
+
+
+def _usual_plural(tag: str) -> tuple[int, str]:
+    """Return Babel's rule, but without the third form that Romance languages have for millions."""
+    count, expression = get_plural(locale_of(tag))
+    rule = c2py(expression)
+    for simple in "(n != 1)", "(n > 1)":
+        is_plural = c2py(simple)
+        if all(rule(n) == (count - 1 if is_plural(n) else 0) for n in COUNTS) and count > 1:
+            return 2, simple
+    return count, expression
 
 
 def _is_plural_rule(expression: str, count: int) -> bool:
