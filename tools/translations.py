@@ -8,8 +8,8 @@ from collections.abc import Sequence
 
 from wraft.web._tools.builder import BuildError
 from wraft.web._tools.builder.languages import SHELL_LOCALES, shell_catalogue, shell_messages
-from wraft.web._tools.translation.po_file import PoFile
-from wraft.web._tools.translation.tags import parse_tag
+from wraft.web._tools.builder.translation.po_file import PoFile
+from wraft.web._tools.builder.translation.tags import parse_tag
 
 
 def main(names: Sequence[str]) -> None:

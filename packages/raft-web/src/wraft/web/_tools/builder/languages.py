@@ -15,10 +15,16 @@ from wraft.web._i18n.catalogue import NOUN, NOUN_GENDER, NOUN_PLURAL, Catalogue
 from wraft.web._i18n.language import DEFAULT_NOUN, Language
 from wraft.web._tools.builder import BuildError, Say
 from wraft.web._tools.builder.project import LOCALES, App, translation_files
-from wraft.web._tools.translation.checks import problem_in
-from wraft.web._tools.translation.extraction import WEB, app_messages, shell_messages
-from wraft.web._tools.translation.po_file import COUNTS, PoFile, as_forms, is_translated, key_of
-from wraft.web._tools.translation.tags import base_of, locale_of, parse_tag, without_region
+from wraft.web._tools.builder.translation.checks import problem_in
+from wraft.web._tools.builder.translation.extraction import WEB, app_messages, shell_messages
+from wraft.web._tools.builder.translation.po_file import (
+    COUNTS,
+    PoFile,
+    as_forms,
+    is_translated,
+    key_of,
+)
+from wraft.web._tools.builder.translation.tags import base_of, locale_of, parse_tag, without_region
 
 __all__ = ["SHELL_LOCALES", "languages_of", "name_of", "shell_messages", "update_translations"]
 

@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 
 from babel.messages import Message
 
-from wraft.web._tools.translation.po_file import as_forms
+from wraft.web._tools.builder.translation.po_file import as_forms
 
 _NOUNS: Final = frozenset({"noun", "nouns"})
 _VARIANTS: Final = re.compile(r"[^{},=]*(,\w+=[^{},]*)+")

@@ -15,7 +15,7 @@ from typing import Final
 from babel.messages import Message
 
 from wraft.web._i18n.catalogue import STATE
-from wraft.web._tools.translation.sources import Source, name_in
+from wraft.web._tools.builder.translation.sources import Source, name_in
 
 _MARK: Final = re.compile(r"#\s*i18n\b")
 

@@ -15,7 +15,7 @@ from babel.messages.plurals import get_plural
 from babel.messages.pofile import PoFileError, PoFileParser, normalize, write_po
 
 from wraft.web._tools.builder import BuildError
-from wraft.web._tools.translation.tags import locale_of
+from wraft.web._tools.builder.translation.tags import locale_of
 
 Key = tuple[str, str]
 """An entry's `msgctxt` ("" if it has none) and `msgid`."""

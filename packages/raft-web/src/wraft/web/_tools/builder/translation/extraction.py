@@ -19,10 +19,10 @@ from wraft.web._i18n.catalogue import NOUN, NOUN_GENDER, NOUN_PLURAL
 from wraft.web._i18n.language import DEFAULT_NOUN
 from wraft.web._tools.builder import BuildError
 from wraft.web._tools.builder.project import App, files_of
-from wraft.web._tools.translation.sources import COMMENT_TAG, Source, name_in
-from wraft.web._tools.translation.state_messages import state_messages
+from wraft.web._tools.builder.translation.sources import COMMENT_TAG, Source, name_in
+from wraft.web._tools.builder.translation.state_messages import state_messages
 
-WEB: Final = Path(__file__).parents[2]
+WEB: Final = Path(__file__).parents[3]
 """The folder of `wraft.web`."""
 
 _TEXT_ARGUMENTS: Final = {"_": 1, "N_": 1, "gettext": 1, "ngettext": 2, "pgettext": 2}
