@@ -1,6 +1,25 @@
 // What the scripts of a page rely on, beyond TypeScript's own declarations of the DOM.
 
+/** One of a page's languages. Only an app's page has more than the tag and the direction. */
+interface PageLanguage {
+  tag: string;
+  direction: string;
+  name?: string;
+  title?: string;
+  catalogue?: string;
+  integrity?: string;
+}
+
 interface Window {
+  /** See language.js. */
+  raftLanguage: {
+    all: PageLanguage[];
+    preferred: PageLanguage[];
+    current?: PageLanguage;
+    use(language: PageLanguage): void;
+    remember(tag: string): void;
+    _(message: string, values?: Record<string, unknown>): string;
+  };
   lastViewShown?: Promise<void>;
   wasActiveAtStart?: boolean;
 }

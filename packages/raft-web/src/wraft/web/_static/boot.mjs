@@ -1,4 +1,5 @@
 // Starts Python and the shell (wraft.web._shell.hosts.app_host), or says why it cannot.
+import { fetchLanguage, loadLanguage, restoreLink, switchLanguage } from "./catalogue.mjs";
 import { closeOnBack, closeOnEscapeOrTap } from "./dismiss.mjs";
 import { install, keepSite, reload, requestUpdate } from "./keep_site.mjs";
 import { checkLogin, fetchSettings, parseSettings } from "./login.mjs";
@@ -7,6 +8,10 @@ import { unmetRequirement } from "./requirements.mjs";
 import { mountModule } from "./room.mjs";
 import { mount } from "./view.mjs";
 
+const CATALOGUE_TIMEOUT = 5000; // milliseconds for which a running Python waits for its messages
+
+const language = window.raftLanguage;
+const { _ } = language;
 const root = document.documentElement;
 const config = JSON.parse(document.getElementById("raft-config").textContent);
 const site = new URL("..", location.href);
@@ -22,8 +27,8 @@ class CannotRun extends Error {
 
 const missing = (what) =>
   new CannotRun(
-    `A part of this page was not loaded: ${what}.`,
-    "Check your connection, then try again.",
+    _("A part of this page was not loaded: {what}.", { what }),
+    _("Check your connection, then try again."),
   );
 
 // Downloads the large files concurrently and shows the progress, weighted by compressed size.
@@ -38,7 +43,8 @@ function downloadAll(sizes, fail) {
     if (stalled && root.dataset.raft === "loading") stalled.currentTime = 0;
     progress.value = left ? loaded / total : 1;
     // Python takes seconds to start. A full count would look as if the download were stuck.
-    field("amount").textContent = left ? `${Math.floor((100 * loaded) / total)} %` : "Starting…";
+    const percent = Math.floor((100 * loaded) / total);
+    field("amount").textContent = left ? _("{percent} %", { percent }) : _("Starting…");
   };
   const count = async (response, [compressed, plain]) => {
     const size = (await isGzip(response)) ? compressed : plain;
@@ -52,7 +58,7 @@ function downloadAll(sizes, fail) {
       show();
     }
     // Firefox reports no error if the connection ends early, and Pyodide would wait forever.
-    if (received < size) throw new Error(`${response.url} (cut off)`);
+    if (received < size) throw new Error(_("{url} (cut off)", { url: response.url }));
     left -= 1;
     show();
   };
@@ -78,15 +84,15 @@ async function loadSite() {
   const response = await fetchSettings();
   if (!response.ok) {
     throw new CannotRun(
-      `The web server has no site.json (status ${response.status}).`,
-      "The owner of the site must serve the whole folder that `wraft web build` made.",
+      _("The web server has no site.json (status {status}).", { status: response.status }),
+      _("The owner of the site must serve the whole folder that `wraft web build` made."),
     );
   }
   return parseSettings(response).catch((error) => {
     if (!(error instanceof SyntaxError)) throw error;
     throw new CannotRun(
       error.message,
-      "The owner of the site must correct it and save it as UTF-8.",
+      _("The owner of the site must correct it and save it as UTF-8."),
     );
   });
 }
@@ -127,7 +133,7 @@ field("use-update").onclick = reload;
 
 // A newer version of the site may fix the error.
 async function tryAgain() {
-  field("retry").textContent = "One moment…";
+  field("retry").textContent = _("One moment…");
   await install();
   reload();
 }
@@ -143,6 +149,7 @@ function showScreen(screen) {
   for (const style of document.querySelectorAll("link[data-app-style]")) {
     style.media = running ? "all" : "not all";
   }
+  if (screen === "overview") restoreLink();
   const step = `${root.dataset.raft} to ${screen}`;
   root.dataset.raft = screen;
   // The focused element is gone, so move the keyboard and screen reader to the heading.
@@ -190,15 +197,33 @@ try {
   await window.lastViewShown; // on a slow network, its styles must not wait for the large files
   if (root.dataset.lastView) await painted();
   addEventListener("unhandledrejection", onRejection);
+  const impatience = new AbortController();
+  const translation = loadLanguage(impatience.signal);
   const read = downloadAll(files.sizes, stopLoading);
   const parts = Promise.all([loadSite(), startPython(files, read), startTicker(), loadView()]);
   const [settings, python, ticker, view] = await Promise.race([failure, parts]);
   removeEventListener("unhandledrejection", onRejection);
+  setTimeout(() => impatience.abort(), CATALOGUE_TIMEOUT);
+  const [available, catalogue] = await translation;
+  if (available !== language.current) language.use(available);
   python.registerJsModule("wraft_view", { mount, mountModule: mountModule.bind(null, view) });
   const shell = python.pyimport("wraft.web._shell.hosts.app_host");
   performance.mark("raft-imports");
-  const screens = { showScreen, showError, requestUpdate, checkLogin };
-  shell.start(JSON.stringify({ ...config, ...settings }), ticker, screens);
+  const screens = {
+    showScreen,
+    showError,
+    requestUpdate,
+    checkLogin,
+    fetchLanguage,
+    switchLanguage,
+  };
+  const translated = available && { title: available.title, languages: language.all };
+  shell.start(
+    JSON.stringify({ ...config, ...translated, ...settings }),
+    ticker,
+    screens,
+    catalogue,
+  );
   // Deferred, because both read all files again, from the browser's cache.
   setTimeout(() => keepSite().then(storeSnapshot), 3000);
 } catch (error) {
@@ -209,8 +234,8 @@ try {
     const message = String(error.message ?? error);
     const lastLine = message.trim().split("\n").pop();
     showError(
-      `This page could not start: ${lastLine}`,
-      "Check your connection, then try again. The browser's console has the details.",
+      _("This page could not start: {error}", { error: lastLine }),
+      _("Check your connection, then try again. The browser's console has the details."),
     );
   }
 }

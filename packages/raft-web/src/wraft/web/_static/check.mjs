@@ -2,8 +2,9 @@
 // immediately, even where Python does not start.
 import { FIRST_STEPS, publicAddress, SERVER_STEPS } from "./connection_steps.mjs";
 
+const { _ } = window.raftLanguage;
 const OTHER_ERROR = "See the options of the introducer, and the console of this browser.";
-const NO_SERVER = "This site has none.";
+const NO_SERVER = _("This site has none.");
 
 const field = (name) => document.querySelector(`[data-field="${name}"]`);
 
@@ -59,7 +60,7 @@ async function go(steps, way) {
   const failures = [];
   for (const [name, checksOf] of steps) {
     if (failures.at(-1)?.stops) {
-      line(name)("skipped", "Not checked.");
+      line(name)("skipped", _("Not checked."));
       continue;
     }
     const checks = checksOf(way);
@@ -89,7 +90,7 @@ async function check() {
   const way = { reach: new Set() };
   const first = await go(FIRST_STEPS, way);
   const failures = [];
-  if (first?.stops) for (const [name] of SERVER_STEPS) line(name)("skipped", "Not checked.");
+  if (first?.stops) for (const [name] of SERVER_STEPS) line(name)("skipped", _("Not checked."));
   for (const url of first?.stops ? [] : way.urls) {
     if (way.urls.length > 1) title(publicAddress(url));
     failures.push(await go(SERVER_STEPS, { ...way, url }));
@@ -100,9 +101,19 @@ async function check() {
 // Returns the result, the answer and the advice.
 function judge({ failure, reach }) {
   if (reach.has("keeper") || (reach.has("local") && reach.size > 1)) {
-    const where = reach.has("keeper") || reach.has("turn") ? "any network" : "most networks";
-    const answer = `This device can connect to others in ${where}. If one is still missing, open this page there, too.`;
-    return ["works", answer, failure ? "Some steps fail, but one way that works is enough." : ""];
+    const answer =
+      reach.has("keeper") || reach.has("turn")
+        ? _(
+            "This device can connect to others in any network. If one is still missing, open this page there, too.",
+          )
+        : _(
+            "This device can connect to others in most networks. If one is still missing, open this page there, too.",
+          );
+    return [
+      "works",
+      answer,
+      failure ? _("Some steps fail, but one way that works is enough.") : "",
+    ];
   }
   if (!reach.has("local")) return ["fails", failure.message, failure.visitor];
   report.push(
@@ -111,8 +122,8 @@ function judge({ failure, reach }) {
   );
   const advice = failure
     ? `${failure.message} ${failure.visitor ?? ""}`
-    : "Put all devices on the same Wi-Fi.";
-  return ["local", "This device can connect to others in the same network only.", advice];
+    : _("Put all devices on the same Wi-Fi.");
+  return ["local", _("This device can connect to others in the same network only."), advice];
 }
 
 function conclude(result, answer, advice) {
@@ -129,7 +140,7 @@ document.addEventListener("click", async (event) => {
   if (action === "again") location.reload();
   if (action === "copy") {
     await navigator.clipboard.writeText(report.join("\n"));
-    target.textContent = "Copied";
+    target.textContent = _("Copied");
   }
 });
 

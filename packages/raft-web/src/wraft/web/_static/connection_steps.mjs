@@ -3,10 +3,12 @@
 import { fetchSettings, needsLogin, parseSettings } from "./login.mjs";
 import { unmetRequirement } from "./requirements.mjs";
 
+const { _ } = window.raftLanguage;
 const TIMEOUT = 10_000; // milliseconds
 
 export class Failed extends Error {
   // `visitor` and `owner` say what each of them can do. `stops`: the next steps must fail, too.
+  // `owner` is only in the report, and is not translated.
   constructor(text, { visitor, owner = undefined, stops = false }) {
     super(text);
     this.visitor = visitor;
@@ -15,7 +17,8 @@ export class Failed extends Error {
   }
 }
 
-const ANOTHER_NETWORK = "Try another network, such as a phone's hotspot.";
+const ANOTHER_NETWORK = _("Try another network, such as a phone's hotspot.");
+const FIREWALL = [_("A firewall or a virus scanner may prevent it."), ANOTHER_NETWORK].join(" ");
 
 const LOCAL = /:\/\/(([^/:]+\.)?localhost|127\.[\d.]+|\[::1\])(:|\/|$)/;
 
@@ -102,20 +105,20 @@ async function enterBroker(address, room, member, receive) {
 function checkBrowser() {
   const [text, visitor] = unmetRequirement() ?? [];
   if (text) throw new Failed(text, { visitor, owner: visitor, stops: true });
-  return "It can run this site.";
+  return _("It can run this site.");
 }
 
 async function reachSite(way) {
   const url = new URL("../site.json", location.href);
-  const offline = new Failed("This site does not answer.", {
-    visitor: "Check the internet connection of this device.",
+  const offline = new Failed(_("This site does not answer."), {
+    visitor: _("Check the internet connection of this device."),
     owner: "Start the web server. It must serve the whole folder that `wraft web build` made.",
     stops: true,
   });
   const settings = await within(fetchSettings(), offline).catch(() => Promise.reject(offline));
   if (needsLogin(settings)) {
-    throw new Failed("This site asks you to log in again.", {
-      visitor: "Press “Check again” to log in.",
+    throw new Failed(_("This site asks you to log in again."), {
+      visitor: _("Press “Check again” to log in."),
       owner: "The web server redirects or refuses the request for site.json.",
       stops: true,
     });
@@ -132,26 +135,26 @@ async function reachSite(way) {
   } catch (error) {
     if (site || !(error instanceof SyntaxError)) throw offline;
     throw new Failed(error.message, {
-      visitor: "Tell the owner of the site.",
+      visitor: _("Tell the owner of the site."),
       owner: "Correct site.json and save it as UTF-8.",
       stops: true,
     });
   }
-  return "This device has a network, and this site answers.";
+  return _("This device has a network, and this site answers.");
 }
 
 async function reachServer(way) {
   if (!window.RTCPeerConnection) {
-    const text = "This browser cannot connect to other devices directly (it has no WebRTC).";
+    const text = _("This browser cannot connect to other devices directly (it has no WebRTC).");
     throw new Failed(text, {
-      visitor: "Use another browser.",
+      visitor: _("Use another browser."),
       owner: "A keeper relays for it.",
       stops: true,
     });
   }
   const shown = publicAddress(way.url);
   const address = shown.replace(/^ws/, "http");
-  const failed = new Failed("The meeting server, which connects the devices, does not answer.", {
+  const failed = new Failed(_("The meeting server, which connects the devices, does not answer."), {
     visitor: ANOTHER_NETWORK,
     owner:
       `The name, the port or the certificate of ${shown} is wrong, or nothing runs there. ` +
@@ -176,12 +179,12 @@ async function reachServer(way) {
   } catch {
     throw failed;
   }
-  return "Its name, its port and its certificate are right.";
+  return _("Its name, its port and its certificate are right.");
 }
 
 async function enterRoomAtBroker(way, receive) {
-  const failed = new Failed("The meeting server answers, but does not let this device in.", {
-    visitor: `A firewall or a virus scanner may prevent it. ${ANOTHER_NETWORK}`,
+  const failed = new Failed(_("The meeting server answers, but does not let this device in."), {
+    visitor: FIREWALL,
     stops: true,
   });
   try {
@@ -205,8 +208,8 @@ function enterRoom(way, receive) {
   way.sockets.push(socket);
   const member = hex(8);
   const send = (frame) => socket.readyState === 1 && socket.send(JSON.stringify(frame));
-  const blocked = new Failed("The meeting server answers, but no lasting connection opens.", {
-    visitor: `A firewall or a virus scanner may prevent it. ${ANOTHER_NETWORK}`,
+  const blocked = new Failed(_("The meeting server answers, but no lasting connection opens."), {
+    visitor: FIREWALL,
     owner:
       "The web server must pass WebSockets on to the introducer, and the introducer's --origin " +
       `must admit ${location.origin}. The address of an MQTT broker begins with mqtts:// in site.json.`,
@@ -220,12 +223,14 @@ function enterRoom(way, receive) {
       if (frame.type === "signal") receive(frame.body);
       if (frame.type === "welcome") resolve({ member, iceServers: frame.ice_servers, send });
       if (frame.type === "refused") {
-        const text = `The meeting server refuses this device. ${frame.message}`;
+        const text = _("The meeting server refuses this device. {reason}", {
+          reason: frame.message,
+        });
         const owner =
           frame.code === "bad_token"
             ? "`token_url` in site.json must lead to a token that is signed with the introducer's secret."
             : "Raise the limits of the introducer, or update it.";
-        reject(new Failed(text, { visitor: "Try again later.", owner, stops: true }));
+        reject(new Failed(text, { visitor: _("Try again later."), owner, stops: true }));
       }
     };
   });
@@ -246,7 +251,7 @@ async function useRoom(way) {
   );
   way.stun = urls.filter(({ urls: url }) => url.startsWith("stun"));
   way.turn = urls.filter(({ urls: url }) => url.startsWith("turn"));
-  return "It lets this device in.";
+  return _("It lets this device in.");
 }
 
 // Returns the browser's error if it rejects the server's address or password.
@@ -265,8 +270,8 @@ function checkEach(servers, use) {
     run: () => {
       const error = rejectionOf(server);
       if (!error) return use(server);
-      throw new Failed("This browser rejects the server's address or password.", {
-        visitor: "Try another browser.",
+      throw new Failed(_("This browser rejects the server's address or password."), {
+        visitor: _("Try another browser."),
         owner: `Correct or remove ${server.urls}. ${error.message}`,
       });
     },
@@ -277,7 +282,7 @@ function checkEach(servers, use) {
 function askStun(server) {
   const connection = new RTCPeerConnection({ iceServers: [server] });
   const silent = new Failed(
-    "This network blocks the server for direct connections, or it is down.",
+    _("This network blocks the server for direct connections, or it is down."),
     {
       visitor: ANOTHER_NETWORK,
       owner:
@@ -304,7 +309,7 @@ function useStun({ stun, reach }) {
   return checkEach(stun, async (server) => {
     await askStun(server);
     reach.add("stun");
-    return "This network lets devices in other networks connect directly.";
+    return _("This network lets devices in other networks connect directly.");
   });
 }
 
@@ -368,7 +373,7 @@ async function useRelay(server) {
   const config = { iceServers: [server], iceTransportPolicy: "relay" };
   const one = new End(config, (signal) => other.receive(signal));
   const other = new End(config, (signal) => one.receive(signal));
-  const failed = new Failed("The relay does not answer.", { visitor: ANOTHER_NETWORK });
+  const failed = new Failed(_("The relay does not answer."), { visitor: ANOTHER_NETWORK });
   try {
     await openChannel(one, other, failed);
   } catch (error) {
@@ -378,8 +383,8 @@ async function useRelay(server) {
     const advice = code === UNREACHABLE && isTls ? TLS_ADVICE : TURN_ADVICE[code];
     failed.owner = `${server.urls}: ${advice ?? `error ${code}. See its log.`}`;
     if (code !== UNREACHABLE) {
-      failed.message = "The relay does not work.";
-      failed.visitor = "Only the owner of this site can repair it.";
+      failed.message = _("The relay does not work.");
+      failed.visitor = _("Only the owner of this site can repair it.");
     }
     throw error;
   }
@@ -389,7 +394,7 @@ function useTurn({ turn, reach }) {
   return checkEach(turn, async (server) => {
     await useRelay(server);
     reach.add("turn");
-    return "It connects devices that have no direct way.";
+    return _("It connects devices that have no direct way.");
   });
 }
 
@@ -409,13 +414,13 @@ async function connectTwo(way) {
   await openChannel(
     one,
     other,
-    new Failed("This browser opens no connection, even to itself.", {
-      visitor: "A setting, an extension or a firewall may block WebRTC. Try another browser.",
+    new Failed(_("This browser opens no connection, even to itself."), {
+      visitor: _("A setting, an extension or a firewall may block WebRTC. Try another browser."),
       owner: "The server works.",
     }),
   );
   way.reach.add("local");
-  return "Two connections from here have met through the meeting server.";
+  return _("Two connections from here have met through the meeting server.");
 }
 
 // Encodes a short array of small integers, strings and short buffers in MessagePack.
@@ -438,7 +443,7 @@ function pack(...items) {
 async function enterKeeper(address, { token, sockets }) {
   const [HELLO, COPY] = [2, 3];
   const failed = new Failed(
-    "The server that relays between networks does not let this device in.",
+    _("The server that relays between networks does not let this device in."),
     {
       visitor: ANOTHER_NETWORK,
       owner:
@@ -482,7 +487,7 @@ function useKeeper(way) {
     run: async () => {
       await enterKeeper(url, way);
       way.reach.add("keeper");
-      return "It connects devices in any network.";
+      return _("It connects devices in any network.");
     },
   }));
 }
@@ -491,16 +496,16 @@ const single = (check) => (way) => [{ run: () => check(way) }];
 
 // The second one sets `way.urls`, the addresses of all meeting servers.
 export const FIRST_STEPS = [
-  ["This browser", single(checkBrowser)],
-  ["This site", single(reachSite)],
-  ["Relay (keeper)", useKeeper],
+  [_("This browser"), single(checkBrowser)],
+  [_("This site"), single(reachSite)],
+  [_("Relay (keeper)"), useKeeper],
 ];
 
 // Through one meeting server: `way.url` is its address.
 export const SERVER_STEPS = [
-  ["Meeting server", single(reachServer)],
-  ["Connection to it", single(useRoom)],
-  ["Direct way (STUN)", useStun],
-  ["Relay (TURN)", useTurn],
-  ["Test connection", single(connectTwo)],
+  [_("Meeting server"), single(reachServer)],
+  [_("Connection to it"), single(useRoom)],
+  [_("Direct way (STUN)"), useStun],
+  [_("Relay (TURN)"), useTurn],
+  [_("Test connection"), single(connectTwo)],
 ];

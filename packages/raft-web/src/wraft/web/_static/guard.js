@@ -30,8 +30,12 @@
   // If a module cannot be loaded or parsed, none runs, so none can report it.
   const root = document.documentElement;
   const field = (name) => document.querySelector(`[data-field="${name}"]`);
-  const UPLOAD =
-    "If that does not help, the owner of the site must upload its files again, unaltered.";
+  const { _ } = window.raftLanguage;
+  const orUpload = (advice) =>
+    [
+      advice,
+      _("If that does not help, the owner of the site must upload its files again, unaltered."),
+    ].join(" ");
 
   const show = async (message, hint) => {
     await window.lastViewShown;
@@ -52,8 +56,8 @@
   };
 
   const missing = (what) => [
-    `A part of this page was not loaded: ${what}.`,
-    `Check your connection and any content blocker, then try again. ${UPLOAD}`,
+    _("A part of this page was not loaded: {what}.", { what }),
+    orUpload(_("Check your connection and any content blocker, then try again.")),
   ];
 
   // The browser says neither which module failed nor why, so request each one again.
@@ -68,8 +72,15 @@
     const type = response.headers.get("Content-Type");
     if (/(java|ecma)script/i.test(type)) return undefined;
     return [
-      `The web server sends ${url} as ${type ?? "a file without a type"}, so the browser does not run it.`,
-      "The owner of the site must upload all its files, and serve .mjs files as text/javascript.",
+      type
+        ? _("The web server sends {url} as {type}, so the browser does not run it.", { url, type })
+        : _(
+            "The web server sends {url} as a file without a type, so the browser does not run it.",
+            { url },
+          ),
+      _(
+        "The owner of the site must upload all its files, and serve .mjs files as text/javascript.",
+      ),
     ];
   };
 
@@ -80,15 +91,18 @@
         ({ href }) => href,
       );
       const errors = await Promise.all([main.src, ...preloads].map(diagnose));
-      show(...(errors.find(Boolean) ?? missing(`${main.src} or a file that it imports`)));
+      show(
+        ...(errors.find(Boolean) ??
+          missing(_("{url} or a file that it imports", { url: main.src }))),
+      );
     } else if (
       main &&
       filename?.endsWith(".mjs") &&
       filename.startsWith(new URL(".", main.src).href)
     ) {
       show(
-        `This page could not start: ${message} (${filename}).`,
-        `Try again, or update your browser. ${UPLOAD}`,
+        _("This page could not start: {error}", { error: `${message} (${filename}).` }),
+        orUpload(_("Try again, or update your browser.")),
       );
     }
   };

@@ -1,6 +1,7 @@
 // Caches the site for offline use (sw.js), and updates the page to newer versions.
 import { checkLogin } from "./login.mjs";
 
+const { _ } = window.raftLanguage;
 const root = document.documentElement;
 const { version } = root.dataset;
 const { serviceWorker } = navigator;
@@ -114,9 +115,10 @@ function checkSoon() {
 }
 
 function warnOfAltered(path) {
-  warning.querySelector("span").textContent =
-    `This site cannot be saved for offline use, because its host alters ${path.split("/").pop()}. ` +
-    "Its owner should turn off minification, or upload again.";
+  warning.querySelector("span").textContent = _(
+    "This site cannot be saved for offline use, because its host alters {file}. Its owner should turn off minification, or upload again.",
+    { file: path.split("/").pop() },
+  );
   warning.querySelector("button").onclick = () => warning.remove();
 }
 

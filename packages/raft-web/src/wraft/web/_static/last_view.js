@@ -14,10 +14,14 @@
     removeAttributes: ["autofocus"],
   };
 
+  const language = window.raftLanguage;
+  const { _ } = language;
   const root = document.documentElement;
   const app = document.getElementById("app-root");
   const part = (name) => document.querySelector(`[data-part="${name}"]`);
   const { name, noun } = JSON.parse(document.getElementById("raft-config").textContent);
+
+  const pageLanguage = () => language.current?.tag ?? "en";
 
   // For `was_touched` (ui/document.py), which starts too late to tell this from early typing.
   window.wasActiveAtStart = navigator.userActivation?.hasBeenActive;
@@ -54,13 +58,20 @@
   function timeText(milliseconds) {
     const date = new Date(milliseconds);
     const today = date.toDateString() === new Date().toDateString();
-    return date.toLocaleString([], { timeStyle: "short", dateStyle: today ? undefined : "medium" });
+    const tag = language.current?.tag;
+    // The user's variant of the language, as in _i18n/intl.py.
+    const variant = navigator.languages.find((name) => `${name}-`.startsWith(`${tag}-`));
+    return date.toLocaleString(variant ?? tag ?? [], {
+      timeStyle: "short",
+      dateStyle: today ? undefined : "medium",
+    });
   }
 
   // Returns the view of an empty state (builder/inspection.py), for an owner or for a guest.
   function emptyView(key, found) {
     const { content } = /** @type {HTMLTemplateElement} */ (
-      document.getElementById("raft-empty-view")
+      document.getElementById(`raft-empty-view-${pageLanguage()}`) ??
+        document.getElementById("raft-empty-view")
     );
     const guest = /** @type {HTMLTemplateElement} */ (
       content.querySelector("template[data-guest]")
@@ -71,11 +82,18 @@
     return guest && !isOwner ? guest.content : content;
   }
 
+  function openingText(kind, key) {
+    if (kind === "empty") return _("Opening a new {noun}…", { noun });
+    if (key === "") return _("Opening your {noun}…", { noun });
+    return _("Opening the shared {noun}…", { noun });
+  }
+
   async function show() {
     const key = keyInAddress();
     const found = bookmark();
     if (key === "" && found && !chosen()) return; // The overview asks (app_host.py).
-    const kept = found && app.setHTML && JSON.parse(localStorage.getItem(`${found.place}/view`));
+    const last = found && app.setHTML && JSON.parse(localStorage.getItem(`${found.place}/view`));
+    const kept = last && (last.language ?? "en") === pageLanguage() && last;
     const empty = emptyView(key, found);
     const onlyViews = LINK_TO_VIEW.test(location.hash);
     if (key === undefined && !onlyViews) return;
@@ -93,8 +111,8 @@
     const bar = part("last-view");
     if (kept) bar.querySelector(".line").style.minHeight = `${kept.lineHeight}px`;
     part("last-view-text").textContent = kept
-      ? `As of ${timeText(kept.time)}. Opening…`
-      : `Opening ${kind === "empty" ? "a new" : key === "" ? "your" : "the shared"} ${noun}…`;
+      ? _("As of {time}. Opening…", { time: timeText(kept.time) })
+      : openingText(kind, key);
     part("last-view-text").after(
       ...document.querySelectorAll("#raft-shell progress, [data-field=amount]"),
     );
@@ -171,6 +189,34 @@
       ?.nodeValue.trim();
   }
 
+  // A field's id contains its label, so it does not last if the page's language changes. Such a
+  // field is recognized by its position: its name and ancestors, and its rank among equal ones.
+  const positions = new Map(); // by id, with the language of that id
+
+  function positionsIn(place) {
+    const pathOf = (node) =>
+      node === place ? "" : `${pathOf(node.parentElement)}/${node.localName}`;
+    const fields = [...fieldsIn(place)];
+    const groups = Map.groupBy(fields, ([, field]) => `${pathOf(field)} ${field.name}`);
+    return [...groups].flatMap(([path, group]) =>
+      group.map(([id], rank) => [id, `${path} ${rank + 1}/${group.length}`]),
+    );
+  }
+
+  function notePositions(place) {
+    if (language.all.length < 2) return;
+    for (const [id, position] of positionsIn(place)) positions.set(id, [pageLanguage(), position]);
+  }
+
+  // Returns the id that a field has in `place` now.
+  function currentId(id, place) {
+    const [tag = pageLanguage(), position] = positions.get(id) ?? [];
+    if (tag === pageLanguage()) return id;
+    return positionsIn(place).find(([, other]) => other === position)?.[0] ?? id;
+  }
+
+  const positionsOf = (...ids) => [...positions].filter(([id]) => ids.includes(id));
+
   function focus(field, caret) {
     field?.focus({ preventScroll: true });
     if (caret && field?.selectionStart != null) field.setSelectionRange(...caret);
@@ -195,7 +241,7 @@
     }
   }
 
-  const quoted = (texts) => texts.map((text) => `“${text}”`).join(", ");
+  const quoted = (texts) => texts.map((text) => _("“{text}”", { text })).join(", ");
 
   // Each submitted form is stored as an item of its own, so that tabs never overwrite each other's.
   // It belongs to a key, or to "" if a new cluster is about to be made. Only one tab at a time runs
@@ -252,13 +298,25 @@
 
     const stored = JSON.parse(sessionStorage.getItem(place)) ?? {};
     const { typed = {}, top } = stored; // `typed` has texts by the id of their field
+    for (const [id, position] of stored.positions ?? []) positions.set(id, position);
+    for (const [id, text] of Object.entries(typed)) {
+      const now = currentId(id, view);
+      if (now in typed) continue;
+      typed[now] = text;
+      delete typed[id];
+    }
+    let focused = currentId(stored.focused, view);
+    notePositions(view); // The page falls back on another language if its catalogue is missing.
     const showWaiting = () => {
       const texts = textsOf(submittedTo(key()));
-      part("waiting").textContent = texts.length ? `Waiting: ${quoted(texts)}` : "";
+      part("waiting").textContent = texts.length
+        ? _("Waiting: {texts}", { texts: quoted(texts) })
+        : "";
     };
-    const store = () =>
-      attempt(() => sessionStorage.setItem(place, JSON.stringify({ typed, top })));
-    let { focused } = stored;
+    const store = () => {
+      const item = { typed, top, positions: positionsOf(...Object.keys(typed)) };
+      attempt(() => sessionStorage.setItem(place, JSON.stringify(item)));
+    };
     for (const [id, field] of fields) {
       field.value = typed[id] ?? field.value;
       field.onfocus = () => (focused = id);
@@ -295,7 +353,7 @@
       if (hasMoved) return true; // The text stays stored for the list that it was meant for.
       sessionStorage.removeItem(place);
       enter(typed, { isNew: !shownKey });
-      const [before, field] = [fields.get(focused), fieldsIn(app).get(focused)];
+      const [before, field] = [fields.get(focused), fieldsIn(app).get(currentId(focused, app))];
       focus(field, before ? field?.value === before.value && caretOf(before) : stored.caret);
       return true;
     });
@@ -336,7 +394,8 @@
     // Returns the form to submit, if any.
     const fill = (texts) => {
       let form;
-      for (const [id, text] of Object.entries(texts)) {
+      for (const [storedId, text] of Object.entries(texts)) {
+        const id = currentId(storedId, app);
         const field = fieldsIn(app).get(id);
         if (!field) {
           homeless.push(text);
@@ -372,10 +431,17 @@
     // What was meant for a new cluster must not go into one that others can read.
     const stray = submittedTo("");
     const lines = [
-      homeless.length && `This ${noun} has no place for what you typed: ${quoted(homeless)}`,
-      rejected.length && `This was not added: ${quoted(rejected)}`,
+      homeless.length &&
+        _("This {noun} has no place for what you typed: {texts}", {
+          noun,
+          texts: quoted(homeless),
+        }),
+      rejected.length && _("This was not added: {texts}", { texts: quoted(rejected) }),
       stray.length &&
-        `You typed this for a new ${noun} that never opened: ${quoted(textsOf(stray))}`,
+        _("You typed this for a new {noun} that never opened: {texts}", {
+          noun,
+          texts: quoted(textsOf(stray)),
+        }),
     ].filter(Boolean);
     if (!lines.length) return;
     const notice = part("not-entered");
@@ -421,7 +487,14 @@
       }
     }
     const focused = app.contains(active) ? idOf(active) : undefined;
-    const stored = { typed, focused, caret: caretOf(active), top: scrollY };
+    notePositions(app);
+    const stored = {
+      typed,
+      focused,
+      caret: caretOf(active),
+      top: scrollY,
+      positions: positionsOf(focused, ...Object.keys(typed)),
+    };
     if (focused || scrollY || Object.keys(typed).length) {
       sessionStorage.setItem(place, JSON.stringify(stored));
     } else sessionStorage.removeItem(place);
@@ -444,7 +517,13 @@
     const found = root.dataset.raft === "running" && bookmark(runningKey);
     if (!found) return;
     const lineHeight = /** @type {HTMLElement} */ (part("bar")?.lastElementChild)?.offsetHeight;
-    const view = JSON.stringify({ time: Date.now(), lineHeight, html: copyTop(app).innerHTML });
+    const html = copyTop(app).innerHTML;
+    const view = JSON.stringify({
+      time: Date.now(),
+      language: language.current?.tag,
+      lineHeight,
+      html,
+    });
     if (view.length > MAX_LENGTH) localStorage.removeItem(`${found.place}/view`);
     else localStorage.setItem(`${found.place}/view`, view);
   }

@@ -5,6 +5,7 @@ const RETRY = 15_000; // milliseconds between two checks while a server cannot b
 const SETTINGS = new URL("../../site.json", import.meta.url);
 const RETURN_ADDRESS = `raft-web-login${new URL(".", location.href).pathname}`; // see guard.js
 
+const { _ } = window.raftLanguage;
 const banner = /** @type {HTMLElement} */ (document.querySelector('[data-part="login"]'));
 const loaded = new Promise((done) => addEventListener("load", done));
 const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (
@@ -41,7 +42,9 @@ export async function parseSettings(response) {
   try {
     return JSON.parse(text);
   } catch (error) {
-    throw new SyntaxError(`The file site.json is not valid JSON in UTF-8 (${error.message}).`);
+    throw new SyntaxError(
+      _("The file site.json is not valid JSON in UTF-8 ({error}).", { error: error.message }),
+    );
   }
 }
 

@@ -1,21 +1,18 @@
 // What a page needs from the browser. boot.mjs checks it before the download, and so does /check.
-// The versions are also in docs/how_to/host_a_page.md.
-const UPDATE =
-  "Use Safari or iOS 17.5, Chrome or Edge 123, Firefox 126, or a later version. " +
-  "On an iPhone or iPad, update the system.";
+const { _ } = window.raftLanguage;
 
 // Returns what is wrong and what the visitor can do, or undefined.
 export function unmetRequirement() {
   if (!window.isSecureContext) {
     return [
-      `${location.host} has no secure connection, which this page needs.`,
-      "Open this page over https://, or on a host name that ends in .localhost.",
+      _("{host} has no secure connection, which this page needs.", { host: location.host }),
+      _("Open this page over https://, or on a host name that ends in .localhost."),
     ];
   }
   if (typeof WebAssembly !== "object") {
     return [
-      "This browser has no WebAssembly, which this page needs.",
-      "Allow it for this site (on Apple devices, in Lockdown Mode), or use another browser.",
+      _("This browser has no WebAssembly, which this page needs."),
+      _("Allow it for this site (on Apple devices, in Lockdown Mode), or use another browser."),
     ];
   }
   try {
@@ -24,8 +21,8 @@ export function unmetRequirement() {
     window.indexedDB.open;
   } catch {
     return [
-      "This browser does not let the page store anything.",
-      "Allow cookies and site data for this page, or leave private browsing, then try again.",
+      _("This browser does not let the page store anything."),
+      _("Allow cookies and site data for this page, or leave private browsing, then try again."),
     ];
   }
   const features = {
@@ -35,5 +32,12 @@ export function unmetRequirement() {
     "CSS light-dark()": CSS.supports("color", "light-dark(red, red)"),
   };
   const missing = Object.keys(features).find((name) => !features[name]);
-  return missing && [`This browser is too old for this page: it has no ${missing}.`, UPDATE];
+  if (!missing) return undefined;
+  return [
+    _("This browser is too old for this page: it has no {feature}.", { feature: missing }),
+    // The versions are also in docs/how_to/host_a_page.md.
+    _(
+      "Use Safari or iOS 17.5, Chrome or Edge 123, Firefox 126, or a later version. On an iPhone or iPad, update the system.",
+    ),
+  ];
 }

@@ -1,10 +1,12 @@
 // Keeps the newest complete version of the site, so that its pages open without a network.
-// The builder fills in the version, its pages, and the files that they use.
+// The builder fills in the version, its pages, the files that they use, and those of each language.
 const VERSION = "{{version}}";
 /** @type {string[]} */
 const PAGES = JSON.parse("{{pages}}");
 /** @type {string[]} */
 const FILES = JSON.parse("{{files}}");
+/** @type {string[]} */
+const CATALOGUES = JSON.parse("{{catalogues}}");
 // Firefox reports no error if a connection ends early. A truncated file must never be cached.
 /** @type {Record<string, string>} */
 const DIGESTS = JSON.parse("{{digests}}");
@@ -71,6 +73,14 @@ async function fetchSettings(signal) {
   return new Response(JSON.stringify(await response.json()));
 }
 
+// Returns this version's catalogues for the languages that pages have used (catalogue.mjs).
+async function usedCatalogues() {
+  const place = `${scope}languages/`;
+  const used = (await caches.has(place)) ? await (await caches.open(place)).keys() : [];
+  const fileName = (url) => url.slice(url.lastIndexOf("/"));
+  return CATALOGUES.filter((path) => used.some(({ url }) => fileName(url) === fileName(path)));
+}
+
 // Adds what the cache lacks. If that fails, the next attempt continues where this one stopped.
 async function fillCache() {
   const cache = await caches.open(name);
@@ -79,9 +89,11 @@ async function fillCache() {
   const pages = PAGES.filter(isMissing);
   await Promise.all(pages.map(async (path) => cache.put(scope + path, await fetchPage(path))));
   if (isMissing("site.json")) await cache.put(`${scope}site.json`, await fetchSettings());
-  for (const path of FILES.filter(isMissing)) {
-    await cache.put(scope + path, (await caches.match(scope + path)) ?? (await fetchFile(path)));
-  }
+  const add = async (path) =>
+    cache.put(scope + path, (await caches.match(scope + path)) ?? (await fetchFile(path)));
+  for (const path of FILES.filter(isMissing)) await add(path);
+  // Last, because the user may choose a language meanwhile.
+  for (const path of (await usedCatalogues()).filter(isMissing)) await add(path);
 }
 
 // A partial site is useless, and must not take up space that the user's data needs.

@@ -18,6 +18,8 @@ from wraft.storage.indexeddb import this_browser
 from wraft.storage.localstorage import local_area
 from wraft.transport.common import JsonDecoder
 from wraft.transport.common.cluster_key import LINK_QUERY
+from wraft.web._i18n import _
+from wraft.web._i18n.language import Language, use
 from wraft.web._shell.hosts.parent_page import Instruction, ParentPage
 from wraft.web._shell.hosts.tab import Ending, Tab, last_used
 from wraft.web._shell.model.consent import claim_person
@@ -42,15 +44,18 @@ from wraft.web._shell.ui.overview import Overview
 from wraft.web.app import Page
 
 
-def start(settings: str, ticker: Any, screens: Any) -> None:
+def start(settings: str, ticker: Any, screens: Any, language: str = "") -> None:
     """Start the shell. `boot.mjs` calls this.
 
     :param settings: the JSON of the page and of the site together
     :param ticker: the worker that runs `ticker.js`
     :param screens: see `Document`
+    :param language: the JSON of the page's `Language`; "" if the app declares none
     """
     logging.basicConfig(level=logging.WARNING, format="%(name)s: %(message)s")
     loop = install()
+    if language:
+        use(msgspec.json.decode(language, type=Language))
     try:
         known = JsonDecoder(Settings).decode(settings)
     except msgspec.DecodeError as error:
@@ -110,8 +115,10 @@ class AppHost:
         text = repair_link(str(location.search), str(location.hash))
         if text is None:
             self._messages.show(
-                "This link is not complete: its end was cut off. Copy the whole link and paste it "
-                "here, or ask for it again."
+                _(
+                    "This link is not complete: its end was cut off. Copy the whole link and paste "
+                    "it here, or ask for it again."
+                )
             )
             await self._show_overview()
             return
@@ -246,7 +253,7 @@ class AppHost:
             runner.stop()  # then `_run` shows the overview, without another start of Python
         elif fragment.invalid:
             _set_address(format_fragment(runner.store.key, runner.route))
-            self._messages.show("This app has no page with the address that you typed.", "note")
+            self._messages.show(_("This app has no page with the address that you typed."), "note")
         elif text.startswith("#/") or str(location.href).endswith("#"):
             # The user or an app's link gave a route without the key. Replace this entry of the
             # history, so that neither "back" nor a reload leaves the cluster.
@@ -276,6 +283,6 @@ def _with_query(fragment: str) -> str:
 
 def _load(entry: str) -> Page:
     """Make the app's page from "module:name"."""
-    module, _, name = entry.partition(":")
+    module, _colon, name = entry.partition(":")
     page: Page = getattr(importlib.import_module(module), name)()
     return page

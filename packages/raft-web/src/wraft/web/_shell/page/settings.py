@@ -18,6 +18,14 @@ _WEBSOCKET: Final = re.compile(r"(\.?/|wss?://[^\s/])\S*")
 _HOST: Final = re.compile(r"(\[[0-9a-fA-F:.]+\]|[^\s/:@\[\]]+)(:[0-9]+)?")
 
 
+class LanguageName(msgspec.Struct, frozen=True):
+    """A language that the user can choose."""
+
+    tag: str
+    name: str  # in that language
+    title: str = ""  # of the app
+
+
 class Settings(msgspec.Struct, frozen=True):
     """A page's settings. Unknown fields are ignored.
 
@@ -26,7 +34,7 @@ class Settings(msgspec.Struct, frozen=True):
 
     name: str  # of the app: in storage keys and in the path
     entry: str  # "module:name" of what makes the app's `Page`
-    title: str
+    title: str  # in the page's language
     noun: str = "document"  # what the app calls its data, in the shell's messages
     state: str = ""  # its name for `wraft run --state`; "" if no process can run it
     durability: Durability = Durability.DISK  # the preselected mode of a new cluster
@@ -38,6 +46,7 @@ class Settings(msgspec.Struct, frozen=True):
     keepers: tuple[str, ...] = ()  # written like an introducer
     link: str = ""  # the invitation, with {key} in it; "" for the page's own address
     parent_page: Literal["demo", "dev"] | None = None  # what may show this page as one of three
+    languages: tuple[LanguageName, ...] = ()  # the app's
 
     def __post_init__(self) -> None:
         for name in "introducer", "hosts", "token_url", "keepers", "link":
@@ -74,6 +83,11 @@ class Settings(msgspec.Struct, frozen=True):
     def is_demo(self) -> bool:
         """Whether this is one of the demo's windows, which ask nothing and invite nobody."""
         return self.parent_page == "demo"
+
+    def shown_title(self, stored: str) -> str:
+        """Return a stored title, or the app's if it is empty or the app's in another language."""
+        is_own = stored and all(stored != language.title for language in self.languages)
+        return stored if is_own else self.title
 
     def new_key(self, kind: Kind | None = None, durability: Durability | None = None) -> str:
         """Generate a key with the app's defaults. Without keepers, it is always devices-only."""

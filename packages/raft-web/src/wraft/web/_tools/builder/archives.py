@@ -38,6 +38,7 @@ PACKAGES: Final = "site-packages/"
 
 _HOST_ONLY: Final = (
     "wraft/core/_release/authoring/",
+    "wraft/web/_locales/",
     "wraft/web/_static/",
     "wraft/web/_tools/",
     "wraft/web/testing.py",

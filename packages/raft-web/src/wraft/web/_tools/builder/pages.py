@@ -10,13 +10,19 @@ from base64 import b64encode
 from collections.abc import Iterator, Mapping, Sequence
 from hashlib import sha256
 from importlib import resources
-from typing import Any
+from itertools import zip_longest
+from typing import Any, NamedTuple
 
+from wraft.web._i18n import N_
+from wraft.web._i18n.language import Language
 from wraft.web._shell.page.urls import THREE_WINDOWS
+from wraft.web._tools.builder.languages import name_of
 from wraft.web._tools.builder.project import App
+from wraft.web._tools.builder.wording import Text, Wording, app_text, site_languages
 
 PARTS = (
     "boot.mjs",
+    "catalogue.mjs",
     "check.css",
     "check.mjs",
     "connection_steps.mjs",
@@ -47,6 +53,30 @@ DEMO_APPS = {"todo": "demo-todo", "bench": "demo-bench"}
 """The name of each app in the demo's windows. Browsers store data under an app's name, so these
 windows cannot open the visitor's own lists."""
 
+_SCRIPTS = {
+    "page.html": (
+        *("boot.mjs", "keep_site.mjs", "last_view.js", "login.mjs", "requirements.mjs", "room.mjs"),
+        "guard.js",
+    ),
+    "check.html": (
+        *("check.mjs", "connection_steps.mjs", "login.mjs", "requirements.mjs", "guard.js"),
+    ),
+    "front.html": (),
+}
+"""The scripts whose messages each page can show."""
+
+_SHARED_APPS = N_("Shared apps")
+_THREE_WINDOWS = N_("Open in three windows")
+
+
+class Translation(NamedTuple):
+    """An app in one of its languages."""
+
+    language: Language
+    path: str = ""  # of its catalogue in the site; "" if it needs none
+    content: bytes = b""  # of that file
+    empty_view: str = ""
+
 
 def static_part(name: str) -> bytes:
     """Read a file of the package's `_static` folder."""
@@ -63,6 +93,7 @@ def app_page(
     scripts: Sequence[str] = (),
     preloads: Sequence[str] = (),
     empty_view: str = "",
+    translations: Sequence[Translation] = (),
 ) -> str:
     """Return the page of an app.
 
@@ -75,7 +106,16 @@ def app_page(
     :param imports: the URLs of JavaScript modules that Python code imports by name
     :param preloads: the URLs of small modules. Large files would delay the first view
     :param empty_view: the HTML that a first visit shows until Python runs
+    :param translations: with the app's own language first, whose empty view is `empty_view`
     """
+    languages = [translation.language for translation in translations]
+    wording = Wording(languages, app.noun)
+    title = app_text(app.title, languages)
+    details = [
+        {"name": name_of(language.tag), "title": title(language)}
+        | ({"catalogue": path, "integrity": _integrity(content)} if path else {})
+        for language, path, content, _ in translations
+    ]
     links = "\n".join(
         # Off until the app is shown: it may style `body`, and so the shell's own screens.
         f'<link rel="stylesheet" href="{html.escape(style)}" media="not all" data-app-style>'
@@ -83,12 +123,13 @@ def app_page(
     )
     # async: Python takes longer to start, and does not wait for them.
     code = "\n".join(f'<script async src="{html.escape(script)}"></script>' for script in scripts)
-    return _fill(
+    return _fill_page(
         "page.html",
+        wording,
+        title,
+        details,
         policy=_policy(imports, app.trusted_origins),
-        title=html.escape(app.title),
-        description=html.escape(app.description),
-        noun=html.escape(app.noun),
+        description=html.escape(app_text(app.description, languages)(wording.own)),
         static=html.escape(static),
         styles=links,
         preloads="\n".join(
@@ -98,36 +139,57 @@ def app_page(
         imports=_import_map(imports),
         config=_script(config),
         empty_view=empty_view,
+        translated_views="".join(
+            f'<template id="raft-empty-view-{html.escape(language.tag)}">{view}</template>'
+            for language, _, _, view in translations[1:]
+        ),
         attributes=" data-demo" if config.get("parent_page") == "demo" else "",
     )
 
 
-def front_page(apps: Sequence[App], static: str, pictures: Mapping[str, str]) -> str:
+def front_page(
+    apps: Sequence[App],
+    static: str,
+    pictures: Mapping[str, str],
+    languages: Mapping[str, Sequence[Language]] = {},
+) -> str:
     """Return the front page, which links the apps. If there is only one, it opens that app.
 
     :param pictures: the URLs of the apps' pictures, by name
+    :param languages: those of the apps, by name
     """
+    wording = Wording(site_languages(apps, languages))
+
+    def text_of(app: App, text: str) -> Text:
+        return app_text(text, languages.get(app.name, ()))
+
     entries = "\n".join(
         f'<li><a href="{html.escape(app.name)}/">'
         + (f'<img src="{html.escape(pictures[app.name])}" alt="">' if app.name in pictures else "")
-        + html.escape(app.title)
-        + (f"<small>{html.escape(app.description)}</small>" if app.description else "")
-        + f'</a><p data-three-windows hidden><a href="{html.escape(app.name)}/#{THREE_WINDOWS}">'
-        + "Open in three windows</a></p></li>"
+        + wording.element("span", text_of(app, app.title))
+        + (wording.element("small", text_of(app, app.description)) if app.description else "")
+        + "</a><p data-three-windows hidden>"
+        + wording.element(
+            "a",
+            wording.message(_THREE_WINDOWS),
+            f' href="{html.escape(app.name)}/#{THREE_WINDOWS}"',
+        )
+        + "</p></li>"
         for app in apps
     )
-    title = "Shared apps"
+    title = wording.message(_SHARED_APPS)
     redirect = ""
     if len(apps) == 1:
-        title = apps[0].title
+        title = text_of(apps[0], apps[0].title)
         redirect = (
             f'<script data-cfasync="false" src="{html.escape(static)}only_app.js" '
             f'data-app="{html.escape(apps[0].name)}/"></script>'
         )
-    return _fill(
+    return _fill_page(
         "front.html",
+        wording,
+        title,
         policy=_policy({}),
-        title=html.escape(title),
         static=html.escape(static),
         redirect=redirect,
         apps=entries,
@@ -170,10 +232,11 @@ def _command_sources(todo: App) -> Iterator[str]:
             yield f'<code data-command="{node.name}" hidden>{code}</code>'
 
 
-def check_page(static: str, imports: Mapping[str, str]) -> str:
+def check_page(static: str, imports: Mapping[str, str], languages: Sequence[Language] = ()) -> str:
     """Return the page that says why a device cannot connect."""
-    return _fill(
+    return _fill_page(
         "check.html",
+        Wording(languages),
         policy=_policy(imports),
         static=html.escape(static),
         imports=_import_map(imports),
@@ -181,13 +244,18 @@ def check_page(static: str, imports: Mapping[str, str]) -> str:
 
 
 def service_worker(
-    version: str, pages: Sequence[str], files: Sequence[str], contents: Mapping[str, list[bytes]]
+    version: str,
+    pages: Sequence[str],
+    files: Sequence[str],
+    contents: Mapping[str, list[bytes]],
+    catalogues: Sequence[str] = (),
 ) -> str:
     """Return the service worker, which caches the site for offline use.
 
     :param pages: the URLs of the pages; all URLs are relative to the script
     :param files: the URLs of the files that pages use
     :param contents: by URL, each content with which a file may arrive
+    :param catalogues: the URLs of the files that are kept only if their language is used
     """
     digests = {url: " ".join(map(_integrity, forms)) for url, forms in contents.items()}
     return _fill(
@@ -195,6 +263,7 @@ def service_worker(
         version=version,
         pages=_escaped_json(pages),
         files=_escaped_json(files),
+        catalogues=_escaped_json(catalogues),
         digests=_escaped_json(digests),
     )
 
@@ -219,7 +288,8 @@ def _policy(
 
 def _guard() -> str:
     """Return the pages' inline script as one line, so that line endings cannot alter its hash."""
-    lines = (line.strip() for line in static_part("guard.js").decode().splitlines())
+    source = static_part("language.js") + static_part("guard.js")
+    lines = (line.strip() for line in source.decode().splitlines())
     return " ".join(line for line in lines if line and not line.startswith("//"))
 
 
@@ -231,9 +301,9 @@ def _import_map(imports: Mapping[str, str]) -> str:
     return _script({"imports": imports}).replace(" ", "")  # or a minifier would change its digest
 
 
-def _script(value: Mapping[str, Any]) -> str:
+def _script(value: Mapping[str, Any], *, is_ascii: bool = True) -> str:
     """Return JSON for a script element, which "<" could end."""
-    return json.dumps(value).replace("<", "\\u003c")
+    return json.dumps(value, ensure_ascii=is_ascii).replace("<", "\\u003c")
 
 
 def _escaped_json(value: object) -> str:
@@ -241,8 +311,43 @@ def _escaped_json(value: object) -> str:
     return json.dumps(json.dumps(value))[1:-1]
 
 
+def _fill_page(
+    template: str,
+    wording: Wording,
+    title: Text = lambda _: "",
+    details: Sequence[Mapping[str, str]] = (),
+    **values: str,
+) -> str:
+    """Fill the template of a page that is translated.
+
+    :param title: the text of `{{title}}`, and of the elements with the attribute `data-title`
+    :param details: what the page's scripts need to know about each language
+    """
+    table = ""
+    if wording.languages:
+        languages = [
+            {"tag": language.tag, "direction": language.direction, **(more or {})}
+            for language, more in zip_longest(wording.languages, details)
+        ]
+        messages = wording.messages_of([static_part(name) for name in _SCRIPTS[template]])
+        content = _script({"languages": languages, "messages": messages}, is_ascii=False)
+        table = f'<script type="application/json" id="raft-languages">{content}</script>\n'
+    text = wording.translate(static_part(template).decode())
+    return _fill_in(
+        text.replace(" data-title", wording.attribute(title)),
+        language=wording.root_attributes(),
+        languages=table,
+        title=html.escape(title(wording.own)),
+        **values,
+    )
+
+
 def _fill(template: str, **values: str) -> str:
-    text = static_part(template).decode().replace("{{guard}}", _guard())
+    return _fill_in(static_part(template).decode(), **values)
+
+
+def _fill_in(text: str, **values: str) -> str:
+    text = text.replace("{{guard}}", _guard())
     for name, value in values.items():
         text = text.replace(f"{{{{{name}}}}}", value)
     return text

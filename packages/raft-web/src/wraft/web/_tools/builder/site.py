@@ -19,6 +19,7 @@ from packaging.utils import parse_wheel_filename
 
 from wraft.transport.common import Kind
 from wraft.transport.common.introducer_addresses import is_broker_address
+from wraft.web._i18n.language import Language
 from wraft.web._shell.page.settings import site_json
 from wraft.web._tools.builder import BuildError, Say, concurrently
 from wraft.web._tools.builder.archives import (
@@ -34,10 +35,12 @@ from wraft.web._tools.builder.archives import (
 )
 from wraft.web._tools.builder.history import RECORD, check_history, record_of
 from wraft.web._tools.builder.inspection import empty_view, release_app
+from wraft.web._tools.builder.languages import languages_of
 from wraft.web._tools.builder.pages import (
     DEMO_APPS,
     DEMO_PARTS,
     PARTS,
+    Translation,
     app_page,
     check_page,
     demo_page,
@@ -56,6 +59,7 @@ from wraft.web._tools.builder.project import (
 from wraft.web._tools.builder.pyodide import Pyodide, open_pyodide
 from wraft.web._tools.builder.views import build_view, view_files
 from wraft.web._tools.builder.wheels import LOCK, Wheelhouse
+from wraft.web._tools.builder.wording import site_languages
 
 _PRELOADED: Final = "wraft.web._shell.preloaded"
 _SHELL_IMPORTS: Final = (
@@ -97,7 +101,25 @@ class _View(NamedTuple):
     origins: tuple[str, ...] = ()  # other than the page's
 
 
-def _make_view(app: App, options: Options, say: Say) -> _View:
+def _translate(app: App, options: Options, say: Say) -> list[Translation]:
+    """Return the app in each of its languages; nothing if it declares none."""
+
+    def translate(language: Language) -> Translation:
+        is_drawn = app.view is None and not options.is_local
+        view = empty_view(app, say, language) if is_drawn else ""
+        if not (language.shell.messages or language.app.messages):
+            return Translation(language, empty_view=view)
+        content = msgspec.json.encode(language)
+        # By its name, the service worker recognizes the catalogue of a language in each version.
+        path = f"packages/{digest(content)}/{app.name}.{language.tag}.json"
+        return Translation(language, path, content, view)
+
+    return list(map(translate, languages_of(app, say)))
+
+
+def _make_view(app: App, translations: Sequence[Translation], options: Options, say: Say) -> _View:
+    if app.view is None and translations:
+        return _View(translations[0].empty_view)
     if app.view is None:
         return _View("" if options.is_local else empty_view(app, say))
     if app.view_source is not None and (server := options.view_server):
@@ -129,7 +151,8 @@ def build(options: Options, say: Say) -> int:
         for app in apps:
             check_history(app, options.out, say)
         concurrently(lambda app: release_app(app, say, "check"), apps)
-    views = {app.name: _make_view(app, options, say) for app in apps}
+    translations = {app.name: _translate(app, options, say) for app in apps}
+    views = {app.name: _make_view(app, translations[app.name], options, say) for app in apps}
     cache = default_cache(root).resolve()
     with open_pyodide(cache, say) as pyodide:
         out = SiteFolder(options.out.resolve())
@@ -160,7 +183,14 @@ def build(options: Options, say: Say) -> int:
         preact = pyodide.npm_package("preact")
         static = _write_static(out, preact, PARTS + DEMO_PARTS if options.is_demo else PARTS)
         kept = _write_pages(
-            out, apps, configs, views, mqtt=mqtt, static=static, is_demo=options.is_demo
+            out,
+            apps,
+            configs,
+            views,
+            translations,
+            mqtt=mqtt,
+            static=static,
+            is_demo=options.is_demo,
         )
         # Pages do not keep what is written after them. But `site.json` may name a broker later.
         out.write(mqtt, script)
@@ -288,6 +318,7 @@ def _write_pages(
     apps: Sequence[App],
     configs: Sequence[Mapping[str, Any]],
     views: Mapping[str, _View],
+    translations: Mapping[str, Sequence[Translation]],
     *,
     mqtt: str,
     static: str,
@@ -296,9 +327,10 @@ def _write_pages(
     """Write the pages and the service worker; return the files that it keeps.
 
     :param views: by the names of the apps
+    :param translations: likewise
     """
-    names = ("dismiss", "keep_site", "login", "python", "requirements", "room", "view", "preact")
-    modules = [f"{static}{name}.mjs" for name in names]
+    names = "catalogue", "dismiss", "keep_site", "login", "python", "requirements", "room", "view"
+    modules = [f"{static}{name}.mjs" for name in (*names, "preact")]
     pages: dict[str, str] = {}
     imports = {"mqtt": f"../{mqtt}"}
     for app, files in zip(apps, configs, strict=True):
@@ -328,23 +360,34 @@ def _write_pages(
             styles=[f"../{style}" for style in styles],
             preloads=[f"../{name}" for name in (*modules, f"{files['pyodide']}pyodide.mjs")],
         )
-        pages[f"{app.name}/"] = page(config, scripts=scripts, empty_view=view.empty)
+        pages[f"{app.name}/"] = page(
+            config, scripts=scripts, empty_view=view.empty, translations=translations[app.name]
+        )
         if is_demo and (alias := DEMO_APPS.get(app.name)):
             # The windows are the voters. A keeper only relays, and only if WebRTC is blocked.
             config |= {"name": alias, "parent_page": "demo", "kind": Kind.DEVICES}
             pages[f"{alias}/"] = page(config, scripts=[f"../{static}framed.js", *scripts])
-    pages["check/"] = check_page(f"../{static}", imports)
+    languages = {name: [entry.language for entry in found] for name, found in translations.items()}
+    pages["check/"] = check_page(f"../{static}", imports, site_languages(apps, languages))
     if is_demo:
         pages[""] = demo_page(apps, static)
     else:
         pictures = {app.name: _write_file(out, app, app.picture) for app in apps if app.picture}
-        pages[""] = front_page(apps, static, pictures)
+        pages[""] = front_page(apps, static, pictures, languages)
     kept = [name for name in out.versioned_files() if name not in configs[0]["left_out"]]
-    _write_versions(out, pages, kept)
+    catalogues = {
+        path: content for found in translations.values() for _, path, content, _ in found if path
+    }
+    for path, content in catalogues.items():
+        out.write(path, content)
+        out.write(f"{path}.gz", gzip.compress(content, 9, mtime=0))
+    _write_versions(out, pages, kept, list(catalogues))
     return kept
 
 
-def _write_versions(out: SiteFolder, pages: Mapping[str, str], kept: Sequence[str]) -> None:
+def _write_versions(
+    out: SiteFolder, pages: Mapping[str, str], kept: Sequence[str], catalogues: Sequence[str]
+) -> None:
     """Write the pages, with the version of the site in them, and the service worker.
 
     :param pages: the HTML by URL
@@ -353,7 +396,7 @@ def _write_versions(out: SiteFolder, pages: Mapping[str, str], kept: Sequence[st
     for path, page in pages.items():
         out.write(f"{path}index.html", page.replace("{{version}}", version))
     contents = {name: out.as_received(name) for name in out.versioned_files()}
-    out.write("sw.js", service_worker(version, list(pages), kept, contents))
+    out.write("sw.js", service_worker(version, list(pages), kept, contents, catalogues))
 
 
 def _write_static(out: SiteFolder, preact: Path, names: Sequence[str]) -> str:
