@@ -5,6 +5,7 @@ const RETRY = 15_000; // milliseconds between two checks while a server cannot b
 const SETTINGS = new URL("../../site.json", import.meta.url);
 const RETURN_ADDRESS = `raft-web-login${new URL(".", location.href).pathname}`; // see guard.js
 
+const { _ } = window.raftLanguage;
 const banner = /** @type {HTMLElement} */ (document.querySelector('[data-part="login"]'));
 const loaded = new Promise((done) => addEventListener("load", done));
 const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (
@@ -33,6 +34,18 @@ export async function fetchSettings() {
   }
   isReloading = false;
   return response;
+}
+
+// Parses that response. A `SyntaxError` names the file, and says where the mistake is.
+export async function parseSettings(response) {
+  const text = await response.text(); // without a BOM
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw new SyntaxError(
+      _("The file site.json is not valid JSON in UTF-8 ({error}).", { error: error.message }),
+    );
+  }
 }
 
 function check() {
