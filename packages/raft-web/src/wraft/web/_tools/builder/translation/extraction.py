@@ -46,14 +46,14 @@ def shell_messages() -> Catalog:
     """
     core = Path(wraft.core.__file__).parent
     own = [path for path in _with_messages(WEB) if not path.is_relative_to(WEB / "_tools")]
+    own.append(WEB / "_tools/builder/pages.py")  # It writes a part of the front page.
     sources = [Source(path, path.relative_to(WEB).as_posix()) for path in own]
     sources += [Source(p, p.relative_to(core.parent).as_posix()) for p in _with_messages(core)]
-    page = _PageParser()
-    page.feed((WEB / "_static/page.html").read_text(encoding="utf-8"))
+    pages = [_PageParser(path) for path in sorted((WEB / "_static").glob("*.html"))]
     scripts = sorted(path for path in (WEB / "_static").iterdir() if path.suffix in {".js", ".mjs"})
     return _template(
         _noun_messages(DEFAULT_NOUN),
-        page.messages,
+        *(page.messages for page in pages),
         *map(_script_messages, scripts),
         _python_messages(sources),
     )
@@ -165,10 +165,12 @@ def _script_messages(path: Path) -> Iterator[Message]:
 class _PageParser(HTMLParser):
     """Collects the text of each element that has the attribute `data-i18n`."""
 
-    def __init__(self) -> None:
+    def __init__(self, path: Path) -> None:
         super().__init__()
         self.messages: list[Message] = []
         self._is_marked = False
+        self._name = f"_static/{path.name}"
+        self.feed(path.read_text(encoding="utf-8"))
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:  # noqa: ARG002
         self._is_marked = "data-i18n" in dict(attrs)
@@ -178,5 +180,5 @@ class _PageParser(HTMLParser):
 
     def handle_data(self, data: str) -> None:
         if self._is_marked:
-            location = ("_static/page.html", self.getpos()[0])
+            location = (self._name, self.getpos()[0])
             self.messages.append(Message(data.strip(), locations=[location]))
