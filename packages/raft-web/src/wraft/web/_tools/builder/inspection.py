@@ -14,7 +14,10 @@ from html import escape
 from pathlib import Path
 from typing import Final, cast
 
+import msgspec
+
 from wraft.core.unstable import Mode, importing_state
+from wraft.web._i18n.language import Language, use
 from wraft.web._tools.builder import BuildError, Say
 from wraft.web._tools.builder.project import App, read_app
 from wraft.web._tools.builder.releases import make_release
@@ -38,12 +41,12 @@ def release_app(app: App, say: Say, mode: Mode = "release") -> None:
         raise BuildError(f"{app.name} cannot be {verb}. {process.stderr.strip()}")
 
 
-def empty_view(app: App, say: Say) -> str:
+def empty_view(app: App, say: Say, language: Language | None = None) -> str:
     """Return the HTML of an empty state, which `_static/last_view.js` shows until Python runs.
 
     It is the owner's view. A guest's follows in a `<template data-guest>`, if it differs.
     """
-    process = _run("draw", app)
+    process = _run("draw", app, msgspec.json.encode(language or Language()).decode())
     reason = process.stderr.strip().rpartition("\n")[2]
     if process.returncode and not reason.endswith(_NEEDS_A_BROWSER):
         say(
@@ -67,9 +70,9 @@ def write_types(app: App) -> None:
         file.write_text(process.stdout, encoding="utf-8")
 
 
-def _run(step: str, app: App) -> subprocess.CompletedProcess[str]:
+def _run(step: str, app: App, stdin: str | None = None) -> subprocess.CompletedProcess[str]:
     command = [sys.executable, "-B", "-Xutf8", "-m", __name__, step, str(app.folder)]
-    return subprocess.run(command, capture_output=True, encoding="utf-8", check=False)  # noqa: S603 - this Python
+    return subprocess.run(command, input=stdin, capture_output=True, encoding="utf-8", check=False)  # noqa: S603 - this Python
 
 
 # --- the other process --------------------------------------------------------------------------
@@ -78,6 +81,7 @@ def _run(step: str, app: App) -> subprocess.CompletedProcess[str]:
 def _draw(app: App) -> str:
     from wraft.web.testing import Visit  # noqa: PLC0415  (it needs an extra)
 
+    use(msgspec.json.decode(sys.stdin.read(), type=Language))
     visit = Visit(pkgutil.resolve_name(app.entry))
     owner, guest = (to_html(visit.open("…").draw()) for _ in range(2))  # Only the first one owns.
     return owner if guest == owner else f"{owner}<template data-guest>{guest}</template>"
