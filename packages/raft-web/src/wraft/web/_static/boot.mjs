@@ -204,7 +204,7 @@ try {
   const [settings, python, ticker, view] = await Promise.race([failure, parts]);
   removeEventListener("unhandledrejection", onRejection);
   setTimeout(() => impatience.abort(), CATALOGUE_TIMEOUT);
-  const [available, catalogue] = await translation;
+  const { available, catalogue } = await translation;
   if (available !== language.current) language.use(available);
   python.registerJsModule("wraft_view", { mount, mountModule: mountModule.bind(null, view) });
   const shell = python.pyimport("wraft.web._shell.hosts.app_host");

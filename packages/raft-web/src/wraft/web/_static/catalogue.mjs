@@ -33,15 +33,15 @@ async function load(entry, signal) {
 // Returns the best language that can be loaded, and its JSON. Never fails, because the user's
 // data must open in any case.
 export async function loadLanguage(signal) {
-  if (!language.current) return [undefined, ""];
+  if (!language.current) return { available: undefined, catalogue: "" };
   for (const entry of language.preferred) {
     try {
-      return [entry, await load(entry, signal)];
+      return { available: entry, catalogue: await load(entry, signal) };
     } catch (error) {
       console.warn(`The language ${entry.tag} is not available.`, error);
     }
   }
-  return [language.all[0], withoutMessages(language.all[0])];
+  return { available: language.all[0], catalogue: withoutMessages(language.all[0]) };
 }
 
 const TIMEOUT = 15_000; // milliseconds

@@ -55,7 +55,7 @@ def start(settings: str, ticker: Any, screens: Any, language: str = "") -> None:
     logging.basicConfig(level=logging.WARNING, format="%(name)s: %(message)s")
     loop = install()
     if language:
-        use(msgspec.json.decode(language, type=Language))
+        use(JsonDecoder(Language).decode(language))
     try:
         known = JsonDecoder(Settings).decode(settings)
     except msgspec.DecodeError as error:

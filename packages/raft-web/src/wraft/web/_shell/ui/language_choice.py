@@ -47,7 +47,7 @@ def language_choice(document: Document, can_reload: Callable[[], bool] = lambda:
 async def _switch(
     document: Document, language: LanguageName, can_reload: Callable[[], bool]
 ) -> None:
-    if not await document.screens.fetchLanguage(language.tag):
+    if not await document.fetch_language(language.tag):
         document.messages.show(
             _(
                 "{language} could not be downloaded. Check your connection, then try again.",
@@ -55,7 +55,13 @@ async def _switch(
             )
         )
     # Checked after the download, during which the user may have changed something.
-    elif not (can_reload() and document.screens.switchLanguage(language.tag)):
+    elif not can_reload():
+        document.messages.show(
+            _(
+                "The language was not changed, because some data is only in this tab, and would be lost."
+            )
+        )
+    elif not document.switch_language(language.tag):
         document.messages.show(
             _("This browser is out of space, so the language was not changed. Free some first.")
         )

@@ -329,7 +329,7 @@ def _fill_page(
             {"tag": language.tag, "direction": language.direction, **(more or {})}
             for language, more in zip_longest(wording.languages, details)
         ]
-        messages = wording.messages_of([static_part(name) for name in _SCRIPTS[template]])
+        messages = wording.messages_of(_SCRIPTS[template])
         content = _script({"languages": languages, "messages": messages}, is_ascii=False)
         table = f'<script type="application/json" id="raft-languages">{content}</script>\n'
     text = wording.translate(static_part(template).decode())

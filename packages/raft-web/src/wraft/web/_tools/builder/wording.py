@@ -7,16 +7,14 @@ picks the language.
 from __future__ import annotations
 
 import html
-import io
 import json
 import re
 from collections.abc import Callable, Mapping, Sequence
 from string import Formatter
 from typing import Final
 
-from babel.messages.extract import extract
-
 from wraft.web._i18n.language import DEFAULT_NOUN, Language
+from wraft.web._tools.builder.languages import shell_messages
 from wraft.web._tools.builder.project import App
 
 Text = Callable[[Language], str]
@@ -97,11 +95,12 @@ class Wording:
 
         return _MARKED.sub(replace, template)
 
-    def messages_of(self, scripts: Sequence[bytes]) -> dict[str, list[str]]:
-        """Return the messages of scripts, each in all of the page's languages."""
+    def messages_of(self, scripts: Sequence[str]) -> dict[str, list[str]]:
+        """Return the messages of these files in `_static`, each in all of the page's languages."""
+        files = {f"_static/{name}" for name in scripts}
         found = (
-            str(message)
-            for script in scripts
-            for _, message, _, _ in extract("javascript", io.BytesIO(script))
+            str(message.id)
+            for message in shell_messages()
+            if any(file in files for file, _ in message.locations)
         )
         return {message: list(map(self.message(message), self.languages)) for message in found}
