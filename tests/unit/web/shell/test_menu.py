@@ -59,6 +59,7 @@ class Window:
             local_space=self.measure,
             with_names=str,
             keep_copy=lambda: False,
+            can_reload=lambda: True,
             on_removed=lambda: None,
         )
         page.show("bar", self._view)

@@ -99,6 +99,7 @@ class Presenter:
             local_space=self._local_space,
             with_names=room.presence.names.put_into,
             keep_copy=lambda: earlier_versions.keep(room.salvage, "replaced"),
+            can_reload=self._can_reload,
             on_removed=partial(self.rotation.note, offers=True),
         )
         room.invite = self._invite
@@ -362,6 +363,10 @@ class Presenter:
             estimate=document.storage_manager.estimate,
             local_space=self.menu.local_space,
         )
+
+    def _can_reload(self) -> bool:
+        is_stored = all(version.item for version in self.earlier_versions.set_aside())
+        return is_stored and not self.document.has_fragile_changes
 
     def _local_space(self) -> int | None:
         store = self.store

@@ -256,6 +256,7 @@ class MemberRunner:
     # --- called by the member and its parts -----------------------------------------------------
 
     def _on_fragile_changes(self, exist: bool) -> None:  # noqa: FBT001  (a callback)
+        self._document.has_fragile_changes = exist
         self._document.messages.dismiss(NO_SPACE)
         if exist:
             self._document.messages.show(NO_SPACE)

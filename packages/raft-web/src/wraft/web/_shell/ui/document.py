@@ -65,6 +65,8 @@ class Document:
         self.app: Page | None = None
         """The app, while it is shown."""
         self.has_app_failed = False
+        self.has_fragile_changes = False
+        """Whether local storage had no space for a pending change."""
         self._was_active = getattr(getattr(navigator, "userActivation", None), "hasBeenActive", 0)
         self._dom = window.document
         self._screens = screens
@@ -255,6 +257,14 @@ class Document:
         """
         if self._screens is not None and not self.is_offline():
             self._screens.checkLogin()
+
+    async def fetch_language(self, tag: str) -> bool:
+        """Download one of the app's languages unless the browser has it. False if that fails."""
+        return bool(await self._screens.fetchLanguage(tag))
+
+    def switch_language(self, tag: str) -> bool:
+        """Reload the page in another language. False if the choice cannot be stored."""
+        return bool(self._screens.switchLanguage(tag))
 
     def js_object(self, **fields: str) -> Any:
         """Make a JavaScript object."""

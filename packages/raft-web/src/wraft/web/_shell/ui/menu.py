@@ -15,6 +15,7 @@ from wraft.web._shell.model.lost_majority import MajorityWatch, needs_new_cluste
 from wraft.web._shell.storage.cluster_store import is_partly_unreadable
 from wraft.web._shell.storage.storage_manager import may_expire
 from wraft.web._shell.ui.bar import Actions
+from wraft.web._shell.ui.language_choice import language_choice
 from wraft.web._shell.ui.members import member_list, removal_question, remove_member
 from wraft.web._shell.ui.messages import Question, button
 from wraft.web._shell.ui.recovery import describe_offer, new_cluster_question
@@ -74,6 +75,7 @@ class Menu:
     :param local_space: measures `Facts.local_space`
     :param with_names: replaces member ids in a string with people's names
     :param keep_copy: saves this device's state as an old version, and returns whether it succeeded
+    :param can_reload: see `language_choice`
     :param on_removed: called when the user has removed a device
     """
 
@@ -86,6 +88,7 @@ class Menu:
         local_space: Callable[[], int | None],
         with_names: Callable[[str], str],
         keep_copy: Callable[[], bool],
+        can_reload: Callable[[], bool],
         on_removed: Callable[[], object],
     ) -> None:
         self.is_open = False
@@ -104,6 +107,7 @@ class Menu:
         self._measure_local_space = local_space
         self._with_names = with_names
         self._keep_copy = keep_copy
+        self._can_reload = can_reload
         self._on_removed = on_removed
         self._in_flight: str | None = None
         self._next_storage_check = 0.0
@@ -183,6 +187,7 @@ class Menu:
         return h.div(
             self.majority.offers and self._offer(status),
             h.div(entries, can_ask and keep, class_="entries"),
+            language_choice(document, self._can_reload),
             h.details(
                 h.summary("For developers", data_testid="developers"),
                 h.div(h.div(members), h.div(h.h2("Raft and storage"), rows), class_="columns"),

@@ -43,6 +43,7 @@ from wraft.web._shell.storage.cluster_store import MAX_TITLE, ClusterStore, book
 from wraft.web._shell.storage.data_file import MAX_FILE_BYTES, BadFile, kind_of_file
 from wraft.web._shell.storage.pending_changes import PendingChangeStore, delete_pending_changes
 from wraft.web._shell.ui.deletion import Candidate, deletion_question
+from wraft.web._shell.ui.language_choice import language_choice
 from wraft.web._shell.ui.messages import KIND_NAMES, button, choice, error_text
 
 if TYPE_CHECKING:
@@ -142,6 +143,7 @@ class Overview:
             self._new_card(noun),
             self._join_card(),
             h.p(clear, class_="buttons", hidden=not self._stored),
+            language_choice(self._document),
         )
 
     def _row(self, cluster: StoredCluster) -> h.Element:
@@ -371,7 +373,7 @@ class Overview:
     def _title(self, cluster: StoredCluster) -> str:
         link = cluster.bookmark or cluster.view_link
         title = link.title if link else ""
-        return title or self._document.settings.title
+        return self._document.settings.shown_title(title)
 
 
 async def _read(file: Any) -> str:
