@@ -9,7 +9,6 @@ from __future__ import annotations
 import asyncio
 import json
 import logging
-import re
 from collections.abc import Callable, Coroutine
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, Literal
@@ -18,6 +17,7 @@ from wraft.core import InvalidConfig, RaftError
 from wraft.core.errors import StorageInUse
 from wraft.web._i18n import format_date
 from wraft.web._shell.page.urls import PageAddress
+from wraft.web._shell.storage.data_file import file_name
 from wraft.web._shell.storage.storage_manager import StorageManager
 from wraft.web._shell.ui.errors import ErrorScreen, Update, error_screen
 from wraft.web._shell.ui.messages import ConfirmDialog, MessageBar, error_text
@@ -37,8 +37,6 @@ MIN_INTERVAL: Final = 0.05
 """Seconds between redraws under load, when 60 a second would take a fifth of the CPU."""
 FRAME: Final = 0.016
 """Seconds between the first two redraws after a pause, because one action often causes both."""
-
-_MAX_FILE_NAME: Final = 40  # characters
 
 
 class Document:
@@ -67,6 +65,8 @@ class Document:
         self.app: Page | None = None
         """The app, while it is shown."""
         self.has_app_failed = False
+        self.has_fragile_changes = False
+        """Whether local storage had no space for a pending change."""
         self._was_active = getattr(getattr(navigator, "userActivation", None), "hasBeenActive", 0)
         self._dom = window.document
         self._screens = screens
@@ -258,6 +258,14 @@ class Document:
         if self._screens is not None and not self.is_offline():
             self._screens.checkLogin()
 
+    async def fetch_language(self, tag: str) -> bool:
+        """Download one of the app's languages unless the browser has it. False if that fails."""
+        return bool(await self._screens.fetchLanguage(tag))
+
+    def switch_language(self, tag: str) -> bool:
+        """Reload the page in another language. False if the choice cannot be stored."""
+        return bool(self._screens.switchLanguage(tag))
+
     def js_object(self, **fields: str) -> Any:
         """Make a JavaScript object."""
         return self.window.JSON.parse(json.dumps(fields))
@@ -274,9 +282,8 @@ class Document:
 
     def download(self, text: str) -> None:
         """Let the browser save JSON as a file, named after the title of the page."""
-        name = "-".join(re.findall(r"\w+", self.title))[:_MAX_FILE_NAME] or "data"
         link = self._dom.createElement("a")
-        link.href, link.download = self.object_url(text, "application/json"), f"{name}.json"
+        link.href, link.download = self.object_url(text, "application/json"), file_name(self.title)
         link.click()
         # Not immediately: the browser may first ask the user where to save it.
         self.window.setTimeout(self.window.URL.revokeObjectURL, 600_000, link.href)
