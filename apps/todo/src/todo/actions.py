@@ -12,6 +12,8 @@ from todo.state import Todo, TodoState, too_long, trim
 from todo.unsaved import NAME
 from wraft.web import Room
 from wraft.web import html as h
+from wraft.web.i18n import _, ngettext
+from wraft.web.text import ListItem, is_blank, split_list
 
 ADDED_FOR = 4  # seconds
 UNDO_FOR = 12  # seconds
@@ -61,30 +63,47 @@ class Window:
 def add(room: Room[TodoState], title: str) -> None:
     """Add an item. A title that is too long stays in the input."""
     window = room.local(Window)
-    added = trim(title)
-    window.typed = title if too_long(title) else ""
+    added = _visible(title)
+    window.typed = title if too_long(added) else ""
     if added and not window.typed:
         room.do.add(added)
         window.added = [added]
         _clear_later(room, ADDED_FOR, window.added)
 
 
+def _visible(text: str) -> str:
+    return "" if is_blank(text) else trim(text)
+
+
 def paste(room: Room[TodoState], event: Any) -> None:
-    """Add an item for each pasted line, if there are several. Too long ones stay in the input."""
-    lines = event.clipboardData.getData("text").splitlines()
-    titles = [trim(line) for line in lines if trim(line)]
-    if len(titles) < 2:
-        return
-    before = set(room.optimistic_state.todos)
-    for title in titles:
-        if not too_long(title):
-            room.do.add(title)
-    added = {id: todo for id, todo in room.optimistic_state.todos.items() if id not in before}
+    """Add the items of a pasted list. A single one, and too long ones, stay in the input."""
+    text = event.clipboardData.getData("text")
+    items = split_list(text)
+    if len(items) > 1:
+        _add_all(room, [item for item in items if not too_long(item.text)])
+        rest = " ".join(item.text for item in items if too_long(item.text))
+    elif items and not event.target.value and items[0].text != text.strip():
+        rest = items[0].text
+    else:
+        return  # After other text, a dash is no bullet.
     event.preventDefault()
-    if added:
-        _offer_undo(room, f"Added {_in_words(added)}.", commands.remove_all(added), added)
-    if rest := " ".join(filter(too_long, titles)):
+    if rest:
         room.local(Window).typed = event.target.value = trim(f"{event.target.value} {rest}")
+
+
+def _add_all(room: Room[TodoState], items: list[ListItem]) -> None:
+    added: dict[str, Todo] = {}
+    for title, checked in items:
+        command: Any = TodoState.add(title)
+        room.propose(command)
+        if checked:
+            room.do.set_completed(command.id, completed=True)
+        added[command.id] = Todo(title, checked)
+    if title := _only_title(added):
+        text = _("Added “{title}”.", title=title)
+    else:
+        text = ngettext("Added {n} item.", "Added {n} items.", len(added))
+    _offer_undo(room, text, commands.remove_all(added), added)
 
 
 def begin_rename(room: Room[TodoState], name: str) -> None:
@@ -97,17 +116,18 @@ def rename(room: Room[TodoState]) -> None:
     """Save the name that the user has typed."""
     window = room.local(Window)
     old = window.old_name
-    if window.name is not None and (name := trim(window.name)) != old:
+    if window.name is not None and (name := _visible(window.name)) != old:
         unsaved.retry(room, NAME, name, old)
         if old:
-            _offer_undo(room, f"Renamed “{old}”.", [TodoState.rename(old, name)], [NAME])
+            text = _("Renamed “{name}”.", name=old)
+            _offer_undo(room, text, [TodoState.rename(old, name)], [NAME])
     window.name = None
 
 
 def save_name_so_far(room: Room[TodoState]) -> None:
     """Save the name unless it is empty, and keep editing."""
     window = room.local(Window)
-    if (name := window.name) and trim(name):
+    if (name := window.name) and not is_blank(name):
         rename(room)
         window.name, window.old_name = name, trim(name)
 
@@ -159,7 +179,8 @@ def save_edit(room: Room[TodoState]) -> None:
                 unsaved.forget(room, id)
         elif title:
             room.do.retitle(id, title, old)
-            _offer_undo(room, f"Changed “{old}”.", [TodoState.retitle(id, old, title)], [id])
+            text = _("Changed “{title}”.", title=old)
+            _offer_undo(room, text, [TodoState.retitle(id, old, title)], [id])
             unsaved.dismiss(room, id)
         else:
             remove(room, id, old)
@@ -179,7 +200,7 @@ def save_edit_so_far(room: Room[TodoState]) -> None:
 def _title_of(edit: Edit) -> str:
     title = trim(edit.text)
     # The field wraps, but a new title is one line.
-    return title if title == edit.old.title else " ".join(title.splitlines())
+    return title if title == edit.old.title else " ".join(_visible(title).splitlines())
 
 
 def retry(room: Room[TodoState], id: str, title: str) -> None:
@@ -199,8 +220,18 @@ def mark_all(room: Room[TodoState], completed: bool) -> None:
     done = commands.mark_all(seen, completed)
     for command in done:
         room.propose(command)
-    text = f"Marked {_in_words(seen)} as {unsaved.status(completed)}."
+    text = _describe_marking(seen, completed)
     _offer_undo(room, text, commands.mark_all(marked, not completed), seen, done)
+
+
+def _describe_marking(todos: dict[str, Todo], completed: bool) -> str:
+    if title := _only_title(todos):
+        if completed:
+            return _("Marked “{title}” as complete.", title=title)
+        return _("Marked “{title}” as active.", title=title)
+    if completed:
+        return ngettext("Marked {n} item as complete.", "Marked {n} items as complete.", len(todos))
+    return ngettext("Marked {n} item as active.", "Marked {n} items as active.", len(todos))
 
 
 def mark(room: Room[TodoState], id: str, completed: bool) -> None:
@@ -236,11 +267,15 @@ def _seen_items(room: Room[TodoState]) -> dict[str, Todo]:
 
 def _offer_to_restore(room: Room[TodoState], removed: dict[str, Todo], done: list[Command]) -> None:
     restore = commands.restore(list(room.optimistic_state.todos), removed)
-    _offer_undo(room, f"Deleted {_in_words(removed)}.", restore, removed, done)
+    if title := _only_title(removed):
+        text = _("Deleted “{title}”.", title=title)
+    else:
+        text = ngettext("Deleted {n} item.", "Deleted {n} items.", len(removed))
+    _offer_undo(room, text, restore, removed, done)
 
 
-def _in_words(todos: dict[str, Todo]) -> str:
-    return f"“{next(iter(todos.values())).title}”" if len(todos) == 1 else f"{len(todos)} items"
+def _only_title(todos: dict[str, Todo]) -> str:
+    return next(iter(todos.values())).title if len(todos) == 1 else ""
 
 
 def _offer_undo(
@@ -313,8 +348,8 @@ def allow_dragging(room: Room[TodoState], node: Any) -> None:
         room.refresh()
 
     # A finger leaves the focus in the input, to which Chromium would scroll when the drag starts.
-    on_choose = ffi.create_proxy(lambda _: js.document.activeElement.blur())
-    on_start = ffi.create_proxy(lambda _: setattr(window, "dragging", True))
+    on_choose = ffi.create_proxy(lambda _event: js.document.activeElement.blur())
+    on_start = ffi.create_proxy(lambda _event: setattr(window, "dragging", True))
     on_end = ffi.create_proxy(drop)
 
     def prepare(_event: Any) -> None:

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 
 from wraft.core import InvalidConfig, RaftError
 from wraft.core.errors import StorageInUse
+from wraft.web._i18n import format_date
 from wraft.web._shell.page.urls import PageAddress
 from wraft.web._shell.storage.data_file import file_name
 from wraft.web._shell.storage.storage_manager import StorageManager
@@ -64,6 +65,8 @@ class Document:
         self.app: Page | None = None
         """The app, while it is shown."""
         self.has_app_failed = False
+        self.has_fragile_changes = False
+        """Whether local storage had no space for a pending change."""
         self._was_active = getattr(getattr(navigator, "userActivation", None), "hasBeenActive", 0)
         self._dom = window.document
         self._screens = screens
@@ -255,14 +258,21 @@ class Document:
         if self._screens is not None and not self.is_offline():
             self._screens.checkLogin()
 
+    async def fetch_language(self, tag: str) -> bool:
+        """Download one of the app's languages unless the browser has it. False if that fails."""
+        return bool(await self._screens.fetchLanguage(tag))
+
+    def switch_language(self, tag: str) -> bool:
+        """Reload the page in another language. False if the choice cannot be stored."""
+        return bool(self._screens.switchLanguage(tag))
+
     def js_object(self, **fields: str) -> Any:
         """Make a JavaScript object."""
         return self.window.JSON.parse(json.dumps(fields))
 
     def time_text(self, seconds: float, *, is_exact: bool = False) -> str:
         """Format a Unix time in the user's locale, to the minute or else to the second."""
-        style = self.js_object(dateStyle="medium", timeStyle="medium" if is_exact else "short")
-        return str(self.window.Date.new(seconds * 1000).toLocaleString([], style))
+        return format_date(seconds, dateStyle="medium", timeStyle="medium" if is_exact else "short")
 
     def object_url(self, text: str, media_type: str) -> str:
         """Return a URL from which the browser loads this text."""
