@@ -268,7 +268,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a removed device clears its copy without keeping it",
         "test_a_device_that_joins_again_keeps_its_copy_and_adds_what_the_others_lack",
         "web/_shell/ui/menu.py",
-        "if self._keep_copy() and question is _REJOIN:",
+        "if self._keep_copy() and not is_unreadable:",
         "if True:",
     ),
     Mutant(

@@ -10,7 +10,6 @@ from __future__ import annotations
 import re
 import secrets
 import unicodedata
-from binascii import crc32
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from itertools import pairwise
@@ -20,8 +19,10 @@ import msgspec
 from msgspec.structs import asdict, replace
 
 from wraft.transport.common import JsonDecoder
+from wraft.web._i18n import N_, _
 from wraft.web._shell.model.consent import Consent, Request
 from wraft.web._shell.model.ownership import Ownership
+from wraft.web._shell.names import generated_name, translated_name
 from wraft.web._shell.storage.cluster_store import IDENTITY
 from wraft.web._shell.storage.people import PERSON, Listing, people_in
 
@@ -36,14 +37,14 @@ MAX_DISPLAY_NAME: Final = 24
 """The maximum length of a name, in characters."""
 
 COLOURS: Final = {
-    "Red": "#d13b48",
-    "Orange": "#bb551b",
-    "Ochre": "#926d10",
-    "Green": "#2c8349",
-    "Teal": "#208080",
-    "Blue": "#2a74c8",
-    "Violet": "#855ec9",
-    "Pink": "#c63c8d",
+    N_("Red"): "#d13b48",
+    N_("Orange"): "#bb551b",
+    N_("Ochre"): "#926d10",
+    N_("Green"): "#2c8349",
+    N_("Teal"): "#208080",
+    N_("Blue"): "#2a74c8",
+    N_("Violet"): "#855ec9",
+    N_("Pink"): "#c63c8d",
 }
 """Each has a contrast ratio of 4.7 against white text, and 3.2 against a dark page."""
 
@@ -51,16 +52,6 @@ _KEY: Final = "raft-person"
 _JOINER: Final = "\u200d"  # within emojis
 _UNSEEN: Final = re.compile(r"[\s\u034f\u115f\u1160\u200d\u2800\ufe00-\ufe0f]")
 """Spaces, fillers, joiners and variation selectors."""
-
-# For people who have not chosen a name: 840 friendly ones, like "Quiet Otter".
-_ADJECTIVES: Final = """
-Brave Bright Calm Cheerful Clever Cosy Curious Daring Eager Gentle Happy Honest Jolly Kind Lively
-Lucky Merry Mighty Nimble Patient Proud Quick Quiet Sunny Swift Tidy Wise Witty
-"""
-_ANIMALS: Final = """
-Badger Bear Beaver Crane Deer Dolphin Falcon Finch Fox Hare Hedgehog Heron Kestrel Koala Lark Lynx
-Mole Otter Owl Panda Penguin Puffin Robin Seal Sparrow Squirrel Swan Turtle Whale Wren
-"""
 
 
 class Profile(msgspec.Struct, frozen=True):
@@ -70,6 +61,11 @@ class Profile(msgspec.Struct, frozen=True):
     colour: int
     chosen: bool = False  # chosen by the person rather than generated
     id: str = ""
+
+    @property
+    def shown_name(self) -> str:
+        """The name, in the page's language if it is generated. Never store, send or compare it."""
+        return self.name if self.chosen else translated_name(self.name)
 
 
 def css_colour(colour: int) -> str:
@@ -116,17 +112,10 @@ def _first_grapheme(word: str) -> str:
     return word[:end]
 
 
-def _made_up_name(person: str) -> str:
-    """The result is derived from the id, so every device computes the same one."""
-    adjectives, animals = _ADJECTIVES.split(), _ANIMALS.split()
-    number, adjective = divmod(crc32(person.encode()), len(adjectives))
-    return f"{adjectives[adjective]} {animals[number % len(animals)]}"
-
-
 def new_profile() -> Profile:
     """Generate a random profile."""
     person = PERSON + secrets.token_hex(8)
-    return Profile(_made_up_name(person), secrets.randbelow(len(COLOURS)), id=person)
+    return Profile(generated_name(person), secrets.randbelow(len(COLOURS)), id=person)
 
 
 def load_profile(area: Area) -> Profile:
@@ -184,10 +173,16 @@ class Directory:
         return None if own and _comparable(own.name) == _comparable(name) else self.find(name)
 
     def name_of(self, person: str, default: str = "") -> str:
-        """Return a person's chosen name, else `default`, else a generated name or "Somebody"."""
+        """Return a person's chosen name, else `default`, else a generated name or "Somebody".
+
+        The last two are in the page's language, also if `default` is the person's generated name.
+        """
         if person in self.profiles:
             return self.profiles[person].name
-        return default or (_made_up_name(person) if person.startswith(PERSON) else "Somebody")
+        if not person.startswith(PERSON):
+            return default or _("Somebody")
+        generated = generated_name(person)
+        return translated_name(generated) if default in ("", generated) else default
 
 
 class _Notes(msgspec.Struct):
@@ -226,7 +221,7 @@ class Identity:
             return known
         if own.chosen and self.directory.find(own.name) is None:
             return replace(own, id=person)
-        return Profile(_made_up_name(person), own.colour, id=person)
+        return Profile(generated_name(person), own.colour, id=person)
 
     @property
     def can_rename(self) -> bool:

@@ -82,6 +82,14 @@ def _mask(secret: str, key: str, position: int) -> str:
     return f"{int(secret, 16) ^ int.from_bytes(signature):064x}"
 
 
+class UnconfirmedState(OperationRefused):
+    """No new link is made from a state that may be wrong."""
+
+
+class UncopyableState(OperationRefused):
+    """No new link is made, because the app's state has no snapshot."""
+
+
 class _Notes(Struct):
     """This device's outstanding tasks and notices for a cluster's link."""
 
@@ -287,9 +295,7 @@ class LinkRotation:
         if self.lacks_majority:
             raise NoLeader("there is no leader")
         if not node.host.is_confirmed:
-            raise OperationRefused(
-                "this page may not show the right data, so follow its advice or try again later"
-            )
+            raise UnconfirmedState("this page may not show the right data")
         if CLOSED in admin.metadata:  # An earlier attempt may be using its key already.
             return
         deadline = time.monotonic() + _TIMEOUT  # The next check must include pending changes.
@@ -300,7 +306,7 @@ class LinkRotation:
         try:  # The new link starts from a snapshot, and the old one cannot be reopened.
             await admin.backup(timeout=_TIMEOUT)
         except StateFailed as error:
-            raise OperationRefused("the app has a bug that prevents copying the data") from error
+            raise UncopyableState("the app has a bug that prevents copying the data") from error
         key = new_key(self._store.durability, self.kind)
         if not self.note(next_key=key, closed_as=node.node_id):
             raise StorageFull("this browser has no space")

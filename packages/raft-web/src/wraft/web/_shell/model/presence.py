@@ -30,6 +30,7 @@ from wraft.web._shell.model.identity import (
     clean_name,
     css_colour,
 )
+from wraft.web._shell.names import translated_name
 from wraft.web._shell.storage.cluster_store import MemberNames, has_data
 from wraft.web.app import Person
 
@@ -101,11 +102,14 @@ class People:
 
     @property
     def others(self) -> tuple[Person, ...]:
-        """The others who are here now, by name. A person's last active device counts."""
+        """The others who are here now, by name. A person's last active device counts.
+
+        Generated names are in the page's language.
+        """
         people = {
             device.person: Person(
                 device.person,
-                device.name,
+                device.name if device.has_name else translated_name(device.name),
                 css_colour(device.colour),
                 device.activity,
                 device.has_name,
@@ -130,7 +134,7 @@ class People:
 
     @property
     def me(self) -> Person:
-        """The person in this window."""
+        """The person in this window. Apps put the name into commands, so it is not translated."""
         profile = self.profile
         return Person(
             profile.id, profile.name, css_colour(profile.colour), self._activity, profile.chosen

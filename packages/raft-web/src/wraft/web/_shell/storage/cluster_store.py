@@ -35,6 +35,8 @@ from wraft.storage.indexeddb.unstable import BACKUP, JOURNAL, SYNCED, journal_pr
 from wraft.storage.localstorage import Area, LocalStorage, find_member, keys_under
 from wraft.transport.common import Durability, JsonDecoder, cluster_name
 from wraft.transport.common.cluster_key import durability_of, kind_of
+from wraft.web._i18n import _
+from wraft.web._shell.names import translated_name
 from wraft.web._shell.storage.durable_area import (
     SHARED,
     DurableArea,
@@ -275,7 +277,9 @@ class ClusterStore:
         """
         # A name has only 64 bits, so a stranger could compute a key with the name of another.
         if (known := self.find_bookmark()) and known.key != self.key:
-            raise StorageError("This link clashes with another one in this browser: get a new link")
+            raise StorageError(
+                _("This link clashes with another one in this browser: get a new link")
+            )
         await self.area.restore(self._scope, SHARED)
         if await indexeddb.find_member(self.browser, self.app, self.name, BACKUP):
             await self._import_backup()
@@ -377,14 +381,15 @@ class MemberNames:
         self._store.save(_NAMES, self._names)
 
     def get(self, member: str) -> str | None:
-        """Return the last name of a member's person."""
-        return self._names.get(member)
+        """Return the last name of a member's person, as this page shows it."""
+        name = self._names.get(member)
+        return name and translated_name(name)
 
     def put_into(self, text: str) -> str:
         """Replace the ids of members in a text by names."""
         for member, name in self._names.items():
             if member in text:
-                text = text.replace(f"Device {member}", f"{name}'s device").replace(member, name)
+                text = text.replace(member, translated_name(name))
         return text
 
 

@@ -34,6 +34,7 @@ from wraft.core.unstable import (
 )
 from wraft.transport.common import JsonDecoder, Kind
 from wraft.transport.common.decoding import JsonCount
+from wraft.web._i18n import _, pgettext
 from wraft.web._shell.storage.people import PERSON, Listing, people_in
 
 _log = logging.getLogger("wraft.web")
@@ -52,7 +53,7 @@ _MAX_TIME: Final = 2**33  # in the year 2242
 
 
 class BadFile(Exception):
-    """A file cannot be opened. The message is meant for the user."""
+    """A file cannot be opened. The message is meant for the user, and is in their language."""
 
 
 class _File(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -72,7 +73,8 @@ def file_name(title: str) -> str:
     # Many scripts write vowels as combining marks, which `\w` does not match.
     marks = "".join(char for char in title if unicodedata.category(char).startswith("M"))
     name = "-".join(re.findall(rf"\w[\w{marks}]*", title))[:_MAX_FILE_NAME]
-    return f"{name or 'data'}.json"
+    # Translators: The name of a saved file that has no title.
+    return (name or pgettext("file name", "data")) + ".json"
 
 
 def encode_file(app: str, contents: Contents, kind: Kind = Kind.DEVICES) -> str:
@@ -119,33 +121,36 @@ def decode_file(text: str, app: str, empty: Any) -> Contents:
     file = _parse(text)
     if file.app != app:
         other = file.app[:_MAX_QUOTED]
-        raise BadFile(f"This file belongs to another app, “{other}”. Open it there.")
+        raise BadFile(_("This file belongs to another app, “{other}”. Open it there.", other=other))
     if file.release > releases_of(type(empty)).number:
-        raise BadFile("A newer version of this page saved this file. Reload the page first.")
+        raise BadFile(_("A newer version of this page saved this file. Reload the page first."))
     if file.next_timer <= max(file.timers, default=0):
-        raise BadFile("This file is damaged (`next_timer` is too low).")
+        raise BadFile(_("This file is damaged (`next_timer` is too low)."))
     metadata = {person: msgspec.json.encode(entry) for person, entry in file.people.items()}
     is_too_large = len(msgspec.msgpack.encode(list(metadata.items()))) > MAX_METADATA_BYTES
     if is_too_large or not all(person.startswith(PERSON) for person in metadata):
-        raise BadFile("This file is damaged (`people` is too long, or has an invalid id).")
+        raise BadFile(_("This file is damaged (`people` is too long, or has an invalid id)."))
     timeline = Timeline(now=file.now, next_timer=file.next_timer, timers=file.timers)
     try:
         return Contents(_decode_state(file, empty), timeline, metadata)
     except SchemaMismatch as error:
         _log.warning("a file does not fit the State: %s", error)  # advice for the app's author
         raise BadFile(
-            "This file has data that does not fit this version of the page. "
-            "If it was edited, open the original. Otherwise, tell the owner of the site."
+            _(
+                "This file has data that does not fit this version of the page. "
+                "If it was edited, open the original. Otherwise, tell the owner of the site."
+            )
         ) from error
     except Exception as error:  # The app's `restore` may raise anything.
-        raise BadFile(f"This file is damaged ({str(error)[:_MAX_QUOTED]}).") from error
+        detail = str(error)[:_MAX_QUOTED]
+        raise BadFile(_("This file is damaged ({detail}).", detail=detail)) from error
 
 
 def require_within_quota(state: Any) -> None:
     """Raise `BadFile` if a file's state is too large to start a cluster with."""
     size = state.state_size() if isinstance(state, SizedState) else len(serializer_of(state).save())
     if size > _MAX_STATE_BYTES:
-        raise BadFile("This file is too large.")
+        raise BadFile(_("This file is too large."))
 
 
 def kind_of_file(text: str) -> Kind:
@@ -155,7 +160,7 @@ def kind_of_file(text: str) -> Kind:
 
 def _parse(text: str) -> _File:
     if not text or text.isspace():
-        raise BadFile("This file is empty.")
+        raise BadFile(_("This file is empty."))
     try:
         file: _File = JsonDecoder(_File).decode(text)
     except msgspec.DecodeError as error:
@@ -164,9 +169,15 @@ def _parse(text: str) -> _File:
             before = text.encode()[: int(found[1])].decode(errors="ignore")
             line, column = before.count("\n") + 1, len(before) - before.rfind("\n")
             raise BadFile(
-                f"This file has a mistake at or just before line {line}, column {column}."
+                _(
+                    "This file has a mistake at or just before line {line}, column {column}.",
+                    line=line,
+                    column=column,
+                )
             ) from None
-        raise BadFile("This file was not saved by this page, or a part of it is missing.") from None
+        raise BadFile(
+            _("This file was not saved by this page, or a part of it is missing.")
+        ) from None
     return file
 
 

@@ -21,6 +21,7 @@ from wraft.transport.common import Kind, cluster_name
 from wraft.transport.common.cluster_key import kind_of
 from wraft.transport.keeper import Platform, Unsupported, view_key_of
 from wraft.web import html as h
+from wraft.web._i18n import N_, _, ngettext
 from wraft.web._shell.page.urls import introducer_urls, other_links, own_link, owner_link
 from wraft.web._shell.ui.clipboard import Clipboard
 from wraft.web._shell.ui.messages import KIND_NAMES, button, dialog, error_text, line, more_view
@@ -35,7 +36,10 @@ if TYPE_CHECKING:
     from wraft.web._shell.ui.new_link import NewLinkDialog
     from wraft.web._shell.ui.screen import Facts
 
-_IS_NEW: Final = "The link has changed. If you sent the old one, send everybody the new one."
+_IS_NEW: Final = N_("The link has changed. If you sent the old one, send everybody the new one.")
+
+_SLOT: Final = "\N{OBJECT REPLACEMENT CHARACTER}"
+"""Marks the place of an element in a translated sentence."""
 
 _CODE_DELAY: Final = 0.05
 """Seconds to let the browser draw the dialog before the slower work of making the QR code."""
@@ -115,13 +119,16 @@ class Invitation:
         yes = partial(self._new_link.change_kind, Kind.KEPT)
         no = partial(self._rotation.note, is_kind_chosen=True)
         return (
-            h.h2("Should the link work while this page is closed?", id="raft-invite"),
-            h.p(button("Yes, always", "choose-kept", yes, "primary answer", autofocus=True)),
-            h.p("This site stores an encrypted copy, which it cannot read.", class_="quiet"),
-            h.p(button("No, only on our devices", "choose-devices", no, "answer")),
-            h.p(f"You must have the {self._noun} open at the same time.", class_="quiet"),
+            h.h2(_("Should the link work while this page is closed?"), id="raft-invite"),
+            h.p(button(_("Yes, always"), "choose-kept", yes, "primary answer", autofocus=True)),
+            h.p(_("This site stores an encrypted copy, which it cannot read."), class_="quiet"),
+            h.p(button(_("No, only on our devices"), "choose-devices", no, "answer")),
+            h.p(
+                _("You must have the {noun} open at the same time.", noun=self._noun),
+                class_="quiet",
+            ),
             self._other_windows(),
-            h.p(button("Not now", "close-invite", self.close, ""), class_="buttons"),
+            h.p(button(_("Not now"), "close-invite", self.close, ""), class_="buttons"),
         )
 
     def _content(self, facts: Facts) -> h.Child:
@@ -131,7 +138,11 @@ class Invitation:
         title = self._document.data_title
         if len(title) > _MAX_TITLE:
             title = f"{title[: _MAX_TITLE - 1].rstrip()}…"
-        heading = f"Invite to “{title}”" if title else f"Invite to this {self._noun}"
+        heading = (
+            _("Invite to “{title}”", title=title)
+            if title
+            else _("Invite to this {noun}", noun=self._noun)
+        )
         has_keepers = bool(self._document.settings.keepers)
         is_cut_off = not (has_keepers or self._document.has_webrtc())  # No link would work.
         is_busy = facts.is_changing_kind or (handover is not None and handover.is_storing(status))
@@ -146,19 +157,19 @@ class Invitation:
         code = self._codes.get(self._access)
         # It always asks first, because a double tap on the question's "No" can land on it.
         ask = partial(self._new_link.open, Kind.KEPT)
-        offer_kept = button("Get a link that always works…", "change-kind", ask)
+        offer_kept = button(_("Get a link that always works…"), "change-kind", ask)
         ways = (
             has_link and self._link("" if status.keepers else error, is_shown=is_ready),
             "view" in self._urls and self._access_choice(),
             self._explain(status),
             may_move and has_keepers and handover is None and h.p(offer_kept),
             has_link
-            and h.img(src=code, class_="code", alt="The link's QR code", data_testid="code"),
+            and h.img(src=code, class_="code", alt=_("The link's QR code"), data_testid="code"),
             self._access == "edit" and self._other_windows(),
         )
-        kind = h.span(KIND_NAMES[kind_of(self._key)], data_testid="kind")
+        kind = h.span(_(KIND_NAMES[kind_of(self._key)]), data_testid="kind")
         options = h.details(
-            h.summary("Options", has_keepers and (" · ", kind), data_testid="invite-options"),
+            h.summary(_("Options"), has_keepers and (" · ", kind), data_testid="invite-options"),
             is_stored and state,
             may_move and self._moves(),
             is_ready and self._access == "edit" and self._process(status),
@@ -166,21 +177,22 @@ class Invitation:
         )
         return (
             h.h2(heading, id="raft-invite"),
-            self._rotation.notes.is_new and line("link-is-new", _IS_NEW, "together", "status"),
+            self._rotation.notes.is_new and line("link-is-new", _(_IS_NEW), "together", "status"),
             is_cut_off and line("cut-off", error, "problem", "status"),
             not is_stored and state,
             handover is not None and not status.keepers and more_view(_storing_error(handover)),
             h.div(ways, hidden=not is_ready),
             not facts.is_changing_kind and options,
-            h.p(button("Done", "close-invite", self.close, ""), class_="buttons"),
+            h.p(button(_("Done"), "close-invite", self.close, ""), class_="buttons"),
         )
 
     def _moves(self) -> h.Element:
         # It always asks first: this dialog shows the links, and no device knows who views them.
         leave = partial(self._new_link.open, Kind.DEVICES)
         return h.p(
-            bool(self._handover) and button("Keep it only on our devices…", "change-kind", leave),
-            button("Make a new link…", "new-link", self._ask_for_new_link),
+            bool(self._handover)
+            and button(_("Keep it only on our devices…"), "change-kind", leave),
+            button(_("Make a new link…"), "new-link", self._ask_for_new_link),
             class_="actions",
         )
 
@@ -195,24 +207,33 @@ class Invitation:
                 radio(
                     value=access, checked=access == self._access, data_testid=f"link-to-{access}"
                 ),
-                " Edit link" if access == "edit" else " View-only link",
+                " ",
+                # Translators: "Edit link" is a link that allows editing, not a command.
+                _("Edit link") if access == "edit" else _("View-only link"),
             )
             for access in self._urls
         ]
-        return h.div(labels, class_="kinds", role="radiogroup", aria_label="What the link allows")
+        return h.div(
+            labels, class_="kinds", role="radiogroup", aria_label=_("What the link allows")
+        )
 
     def _explain(self, status: Status) -> h.Child:
         """Say what the link allows, and when it works."""
         noun = self._noun
         if self._access == "view" and status.keepers:
-            return h.p(f"Anyone with this link can read the {noun} and its changes.")
+            return h.p(_("Anyone with this link can read the {noun} and its changes.", noun=noun))
         if self._access == "view":
             has_keepers = self._document.settings.keepers
-            how = f"This {noun} is not stored there." if has_keepers else "This site has none."
-            text = f"A view-only link needs a server that stores the {noun}. {how}"
-            return h.p(text, class_="together", data_testid="view-needs-keeper")
-        allows = h.p(f"Anyone with this link can read and change the {noun}.")
-        text = "Keep this page open: you must be there together."
+            # Translators: These follow "A view-only link needs a server that stores the {noun}."
+            how = (
+                _("This {noun} is not stored there.", noun=noun)
+                if has_keepers
+                else _("This site has none.")
+            )
+            needs = _("A view-only link needs a server that stores the {noun}.", noun=noun)
+            return h.p(f"{needs} {how}", class_="together", data_testid="view-needs-keeper")
+        allows = h.p(_("Anyone with this link can read and change the {noun}.", noun=noun))
+        text = _("Keep this page open: you must be there together.")
         together = h.p(text, class_="together", data_testid="together")
         return allows, not (status.keepers or process_text(status, noun)) and together
 
@@ -222,12 +243,12 @@ class Invitation:
         is_local = _LOCAL.match(urlsplit(url).netloc) is not None
         return (
             h.div(
-                h.input(readonly=True, value=url, aria_label="Link", data_testid="invite-link"),
+                h.input(readonly=True, value=url, aria_label=_("Link"), data_testid="invite-link"),
                 self._clipboard.button("copy-link", url, "copy primary", autofocus=is_shown),
-                can_share and button("Share…", "share", self._share, "primary"),
+                can_share and button(_("Share…"), "share", self._share, "primary"),
                 class_="copied link",
             ),
-            is_local and h.p("It works only on this computer.", class_="quiet"),
+            is_local and h.p(_("It works only on this computer."), class_="quiet"),
             line("invite-error", error, "problem", "status"),
         )
 
@@ -241,25 +262,27 @@ class Invitation:
         command = keep_command(settings, self._key, introducers, relays)
         if self._handover is not None or not command:
             return None
-        ask = "Ask the owner of this site for a token, and save it in the file "
-        summary = f"Keep this {noun} reachable when everybody leaves"
+        ask = _("Ask the owner of this site for a token, and save it in the file `token` there.")
+        needs = _("It needs `wraft` and this app. Ask the owner of this site for both.")
+        summary = _("Keep this {noun} reachable when everybody leaves", noun=noun)
         return h.details(
             h.summary(summary, data_testid="always-there"),
             line("process-here", process_text(status, noun), "", "status"),
             quiet(
-                f"Others get this {noun} only while a device with a copy is here. Run this on a "
-                "computer that stays on, such as a home server:"
+                _(
+                    "Others get this {noun} only while a device with a copy is here. Run this on "
+                    "a computer that stays on, such as a home server:",
+                    noun=noun,
+                )
             ),
-            settings.token_url and quiet(ask, h.code("token"), " there."),
+            settings.token_url and quiet(_with_code(ask)),
             h.div(
                 h.code(command, tabindex=0, data_testid="keep-command"),
                 self._clipboard.button("copy-command", command, "copy"),
                 class_="copied",
             ),
-            quiet(
-                "It needs ", h.code("wraft"), " and this app. Ask the owner of this site for both."
-            ),
-            quiet("Changes then need that computer, and no other device."),
+            quiet(_with_code(needs)),
+            quiet(_("Changes then need that computer, and no other device.")),
         )
 
     def open_owner_link(self) -> None:
@@ -273,9 +296,9 @@ class Invitation:
         """Return the dialog with the owner link. A guest has no `secret`."""
         close = self._close_owner_link
         content = self._shows_owner_link and (
-            h.h2("Owner link", id="raft-owner"),
+            h.h2(_("Owner link"), id="raft-owner"),
             self._owner_link(secret),
-            h.p(button("Done", "close-owner-link", close, ""), class_="buttons"),
+            h.p(button(_("Done"), "close-owner-link", close, ""), class_="buttons"),
         )
         return dialog("owner", content, close)
 
@@ -283,26 +306,39 @@ class Invitation:
         noun = self._noun
         if not secret:
             return (
-                h.p(f"To manage this {noun} here, open the owner link that its creator has."),
                 h.p(
-                    f"If it is lost, the {noun} keeps working. To own a copy, choose “Save as a "
-                    f"file”, and open that under “Your {noun}s”.",
+                    _(
+                        "To manage this {noun} here, open the owner link that its creator has.",
+                        noun=noun,
+                    )
+                ),
+                h.p(
+                    _(
+                        "If it is lost, the {noun} keeps working. To own a copy, choose “Save as "
+                        "a file”, and open that under “Your {nouns}”.",
+                        noun=noun,
+                    ),
                     class_="quiet",
                 ),
             )
         url = owner_link(self._document.address, self._key, secret)
         return (
-            h.p("Save it in your notes. You need it on a new device, or if this one is cleared."),
+            h.p(
+                _("Save it in your notes. You need it on a new device, or if this one is cleared.")
+            ),
             h.div(
                 h.input(
-                    readonly=True, value=url, aria_label="Owner link", data_testid="owner-link"
+                    readonly=True, value=url, aria_label=_("Owner link"), data_testid="owner-link"
                 ),
                 self._clipboard.button("copy-owner-link", url, "copy primary", autofocus=True),
                 class_="copied link",
             ),
             h.p(
-                h.b("Do not send it to guests:"),
-                f" it lets them manage the {noun} and lock you out.",
+                # Translators: This is bold, and "it lets them manage the {noun}…" follows it.
+                h.b(_("Do not send it to guests:")),
+                " ",
+                # Translators: This follows "Do not send it to guests:".
+                _("it lets them manage the {noun} and lock you out.", noun=noun),
             ),
         )
 
@@ -313,10 +349,12 @@ class Invitation:
             for host, url in urls.items()
         ]
         return bool(links) and h.details(
-            h.summary("More windows in this browser", data_testid="other-windows"),
+            h.summary(_("More windows in this browser"), data_testid="other-windows"),
             h.p(
-                "To try it out alone, open these links in new windows. Each one acts as another "
-                "device.",
+                _(
+                    "To try it out alone, open these links in new windows. Each one acts as "
+                    "another device."
+                ),
                 class_="quiet",
             ),
             h.ul(links, class_="rows"),
@@ -335,17 +373,24 @@ class Invitation:
             number = min(self._unopened)
             url = self._unopened[number]
             open_next = partial(self._open_window, number)
+            host = urlsplit(url).hostname
+            before, _host, after = _(
+                "It opens on {host}, which acts as another device. It gets this {noun}'s link, "
+                "because the plain address would start a separate {noun}.",
+                host=_SLOT,
+                noun=self._noun,
+            ).partition(_SLOT)
             content = (
-                h.h2(f"Window {number} of 3", id="raft-windows"),
+                h.h2(_("Window {number} of 3", number=number), id="raft-windows"),
+                h.p(before, h.b(host), after),
                 h.p(
-                    "It opens on ",
-                    h.b(urlsplit(url).hostname),
-                    f", which acts as another device. It gets this {self._noun}'s link, because "
-                    f"the plain address would start a separate {self._noun}.",
-                ),
-                h.p(
-                    button(f"Open window {number}", "open-window", open_next, "primary"),
-                    button("Not now", "close-windows", self._unopened.clear, ""),
+                    button(
+                        _("Open window {number}", number=number),
+                        "open-window",
+                        open_next,
+                        "primary",
+                    ),
+                    button(_("Not now"), "close-windows", self._unopened.clear, ""),
                     class_="buttons",
                 ),
             )
@@ -380,23 +425,40 @@ class Invitation:
             await document.window.navigator.share(link)
 
 
+def _with_code(text: str) -> h.Child:
+    """Show the parts of a message that are between backticks as code."""
+    return [h.code(part) if index % 2 else part for index, part in enumerate(text.split("`"))]
+
+
 def _progress(handover: KeeperHandover, status: Status, noun: str) -> str:
     """Say whether the keepers have their copies, and for how long."""
     keepers = handover.transport.keepers
     if handover.is_storing(status):
         step = (
-            "Waiting for the server…" if handover.is_unreachable else "Storing the encrypted copy…"
+            _("Waiting for the server…")
+            if handover.is_unreachable
+            else _("Storing the encrypted copy…")
         )
-        return f"{step} Keep this page open."
+        return " ".join((step, _("Keep this page open.")))
     if not status.keepers:
-        return "The server has no copy yet."
+        return _("The server has no copy yet.")
     days = min((keeper.days for keeper in keepers if keeper.keeper_id and keeper.days), default=0)
-    unused = f"if nobody opens the edit link for {days} days"
-    return f"The server deletes its copy of the {noun} {unused}." if days else ""
+    if not days:
+        return ""
+    return ngettext(
+        "The server deletes its copy of the {noun} if nobody opens the edit link for {n} day.",
+        "The server deletes its copy of the {noun} if nobody opens the edit link for {n} days.",
+        days,
+        noun=noun,
+    )
 
 
 def _storing_error(handover: KeeperHandover) -> str:
-    failure = f"The last attempt failed: {error_text(handover.error)}." if handover.error else ""
+    failure = (
+        _("The last attempt failed: {error}.", error=error_text(handover.error))
+        if handover.error
+        else ""
+    )
     return next((keeper.error for keeper in handover.transport.keepers if keeper.error), failure)
 
 
@@ -436,7 +498,14 @@ def process_text(status: Status, noun: str) -> str:
     if not found:
         return ""
     if not set(found).intersection(status.voters):
-        return f"A computer that stays on is here. Wait a moment until it keeps this {noun}."
+        return _(
+            "A computer that stays on is here. Wait a moment until it keeps this {noun}.", noun=noun
+        )
     if len(found) == 1:
-        return f"A computer that stays on is here and keeps this {noun}."
-    return f"{len(found)} computers that stay on are here and keep this {noun}."
+        return _("A computer that stays on is here and keeps this {noun}.", noun=noun)
+    return ngettext(
+        "{n} computer that stays on is here and keeps this {noun}.",
+        "{n} computers that stay on are here and keep this {noun}.",
+        len(found),
+        noun=noun,
+    )

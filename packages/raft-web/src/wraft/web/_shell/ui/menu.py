@@ -8,9 +8,12 @@ from enum import Enum, auto
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
-from wraft.core.unstable import describe_fault_tolerance, term_text
+from wraft.core import Role
+from wraft.core.unstable import Level, describe_fault_tolerance, term_text
 from wraft.transport.common import Durability
 from wraft.web import html as h
+from wraft.web._i18n import N_, _, ngettext, pgettext
+from wraft.web._i18n.language import current
 from wraft.web._shell.model.lost_majority import MajorityWatch, needs_new_cluster
 from wraft.web._shell.storage.cluster_store import is_partly_unreadable
 from wraft.web._shell.storage.storage_manager import may_expire
@@ -29,34 +32,48 @@ if TYPE_CHECKING:
 STORAGE_INTERVAL: Final = 30.0
 """Seconds between two updates of the storage's free space."""
 
-_REJOIN: Final = Question(
-    "Delete this device's copy?",
-    (
-        "You get a new copy when another device is here. Your pending changes are sent then.",
-        "Anything only in this copy is lost permanently. You can save a file first, from the menu.",
-    ),
-    confirm="Delete and join",
-    cancel="Keep the copy",
-    is_destructive=True,
-)
-_REJOIN_UNREADABLE: Final = _REJOIN._replace(
-    lines=("This page cannot read all of it, so changes may be lost. An update may fix that.",)
-)
+
+def _rejoin_question(*, is_unreadable: bool) -> Question:
+    if is_unreadable:
+        lines = [
+            _("This page cannot read all of it, so changes may be lost. An update may fix that.")
+        ]
+    else:
+        lines = [
+            _(
+                "You get a new copy when another device is here. Your pending changes are sent then."
+            ),
+            _(
+                "Anything only in this copy is lost permanently. You can save a file first, from "
+                "the menu."
+            ),
+        ]
+    return Question(
+        _("Delete this device's copy?"),
+        lines,
+        confirm=_("Delete and join"),
+        cancel=_("Keep the copy"),
+        is_destructive=True,
+    )
 
 
 def _switch_question(status: Status) -> Question:
     """The dialog that explains how this device leaves its cluster for another with the same key."""
     others = max((other.commit_index for other in status.peers.other_clusters.values()), default=0)
     return Question(
-        "Switch to the other version?",
+        _("Switch to the other version?"),
         (
-            f"Length of the history: {status.commit_index} here, {others} in the other version.",
-            "This device keeps its version aside.",
-            "First close the page on all other devices that have this device's version.",
-            "Then switch them, one at a time.",
+            _(
+                "Length of the history: {own} here, {other} in the other version.",
+                own=status.commit_index,
+                other=others,
+            ),
+            _("This device keeps its version aside."),
+            _("First close the page on all other devices that have this device's version."),
+            _("Then switch them, one at a time."),
         ),
-        confirm="Switch",
-        cancel="Change nothing",
+        confirm=_("Switch"),
+        cancel=_("Change nothing"),
     )
 
 
@@ -148,14 +165,14 @@ class Menu:
             self.is_open = not self.is_open
 
         more = {"aria_expanded": self.is_open, "aria_controls": "raft-panel"}
-        return button("Menu", "panel-toggle", toggle, "plain menu", **more)
+        return button(_("Menu"), "panel-toggle", toggle, "plain menu", **more)
 
     def dialog(self, panel: h.Element) -> h.Element:
         """Return the panel as a dialog, for a page that has no bar to attach it to."""
         return h.dialog(
-            h.h2("Menu", id="raft-menu"),
+            h.h2(_("Menu"), id="raft-menu"),
             panel,
-            button("Close", "close-menu", self._close, "answer", autofocus=True),
+            button(_("Close"), "close-menu", self._close, "answer", autofocus=True),
             modal=self.is_open,
             on_close=self._close,
             class_="menu-dialog",
@@ -170,12 +187,12 @@ class Menu:
         """
         document = self._document
         estimate = self._document.storage_manager.estimate
-        keep = button("Ask the browser to keep the data", "keep", document.request_persistence)
+        keep = button(_("Ask the browser to keep the data"), "keep", document.request_persistence)
         members = member_list(status, self._with_names, self._in_flight, self._ask_to_remove)
         expires = may_expire(document.window.navigator, estimate)
         can_ask = estimate.persisted is False and not expires  # WebKit would refuse.
-        cleared = _EXPIRES if expires else _PERSISTED[estimate.persisted]
-        promise = "promise", "May be cleared", cleared
+        cleared = _(_EXPIRES if expires else _PERSISTED[estimate.persisted])
+        promise = "promise", _("May be cleared"), cleared
         rows = h.dl(
             (h.dt(label), h.dd(str(value), data_testid=name))
             for name, label, value in (*facts, promise)
@@ -184,13 +201,13 @@ class Menu:
             self.majority.offers and self._offer(status),
             h.div(entries, can_ask and keep, class_="entries"),
             h.details(
-                h.summary("For developers", data_testid="developers"),
-                h.div(h.div(members), h.div(h.h2("Raft and storage"), rows), class_="columns"),
+                h.summary(_("For developers"), data_testid="developers"),
+                h.div(h.div(members), h.div(h.h2(_("Raft and storage")), rows), class_="columns"),
             ),
             id="raft-panel",
             class_="panel",
             role="region",
-            aria_label="Menu",
+            aria_label=_("Menu"),
             tabindex=0,
             hidden=not self.is_open,
         )
@@ -198,9 +215,9 @@ class Menu:
     def _offer(self, status: Status) -> h.Element:
         is_stuck = status.state.stuck_entry > 0
         is_requested = self._offer_requests > 0
-        title = "If a change blocks all others" if is_stuck else "If the others never return"
+        title = _("If a change blocks all others") if is_stuck else _("If the others never return")
         force = button(
-            "Continue with this device's copy", "force-new-cluster", self._ask_to_force, ""
+            _("Continue with this device's copy"), "force-new-cluster", self._ask_to_force, ""
         )
         return h.details(
             h.summary(title, autofocus=is_requested, data_testid="new-cluster-title"),
@@ -220,10 +237,11 @@ class Menu:
 
     def rejoin(self) -> None:
         """Join as a new member, asking first if this device's copy cannot be preserved."""
-        question = _REJOIN_UNREADABLE if is_partly_unreadable(self._node.status()) else _REJOIN
-        if self._keep_copy() and question is _REJOIN:
+        is_unreadable = is_partly_unreadable(self._node.status())
+        if self._keep_copy() and not is_unreadable:
             self._restart(AfterStop.REJOIN)
         else:
+            question = _rejoin_question(is_unreadable=is_unreadable)
             self._ask(question, partial(self._restart, AfterStop.REJOIN))
 
     def _ask(self, question: Question, on_confirm: Callable[[], object]) -> None:
@@ -246,20 +264,20 @@ class Menu:
         if needs_new_cluster(status):
             self._restart(AfterStop.FORCE_NEW_CLUSTER)
         elif status.error is not None:  # the status line says why
-            self._note("This device has stopped: nothing was changed.")
+            self._note(_("This device has stopped: nothing was changed."))
         else:
-            self._note("Enough devices are back: nothing was changed.")
+            self._note(_("Enough devices are back: nothing was changed."))
 
     def _ask_to_remove(self, member: str) -> None:
         if self._in_flight is not None:
-            self._note("Another change is in progress. Try again in a moment.")
+            self._note(_("Another change is in progress. Try again in a moment."))
             return
         question = removal_question(member)
         self._ask(question, lambda: self._document.spawn(self._remove(member)))
 
     async def _remove(self, member: str) -> None:
         if member in self._node.status().connected:
-            self._note(f"{member} is back: nothing was changed.")
+            self._note(_("{name} is back: nothing was changed.", name=member))
         elif self._in_flight is None:
             self._in_flight = member
             self._document.redraw()
@@ -280,25 +298,35 @@ class Menu:
 
 
 _INTRODUCER: Final = {
-    "connecting": "connecting",
-    "joined": "connected",
-    "lost": "offline (only newcomers need it)",
-    "refused": "refuses this device",
+    "connecting": N_("connecting"),
+    "joined": N_("connected"),
+    "lost": N_("offline (only newcomers need it)"),
+    "refused": N_("refuses this device"),
 }
 """The texts for the states of `wraft.transport.webrtc.IntroducerState`."""
 
+_ROLES: Final = {
+    Role.FOLLOWER: N_("follower"),
+    Role.PRE_CANDIDATE: N_("pre-candidate"),
+    Role.CANDIDATE: N_("candidate"),
+    Role.LEADER: N_("leader"),
+    Role.LEARNER: N_("learner"),
+}
+
 _DURABILITY: Final = {
-    Durability.DISK: "on disk: a browser crash loses nothing",
-    Durability.BROWSER: "in the browser: a crash loses up to a minute",
+    Durability.DISK: N_("on disk: a browser crash loses nothing"),
+    Durability.BROWSER: N_("in the browser: a crash loses up to a minute"),
 }
 
 
 _PERSISTED: Final = {
-    True: "only by you: the browser promised to keep it",
-    False: "by the browser, when its disk is full",
-    None: "this browser does not say",
+    True: N_("only by you: the browser promised to keep it"),
+    False: N_("by the browser, when its disk is full"),
+    None: N_("this browser does not say"),
 }
-_EXPIRES: Final = "by the browser, after 7 days of use without a visit, or when its disk is full"
+_EXPIRES: Final = N_(
+    "by the browser, after 7 days of use without a visit, or when its disk is full"
+)
 
 Row = tuple[str, str, object]
 """A `data-testid`, a label and a value."""
@@ -306,32 +334,49 @@ Row = tuple[str, str, object]
 
 def status_rows(status: Status, internals: Internals, transport: BrowserTransport) -> Iterator[Row]:
     """Yield the details for developers."""
-    yield "fault-tolerance", "Cluster", describe_fault_tolerance(status).message
-    yield "node-id", "This member", status.node_id
-    yield "role", "Role", str(status.role).replace("_", "-")
-    yield "leader", "Leader", status.leader or "none"
-    yield "term", "Term", term_text(status.term)
-    yield "voted-for", "Voted for", status.voted_for or "none"
-    yield "last-log-index", "Last log entry", status.log.last_index
-    yield "last-log-term", "Term of that entry", term_text(status.log.last_term)
-    yield "durable-index", "Stored up to", status.log.durable_index
-    yield "commit-index", "Committed up to", status.commit_index
-    yield "applied-index", "Applied up to", status.applied_index
-    yield "snapshot-index", "Compacted up to", status.log.snapshot_index
-    yield "durability", "Stored", _DURABILITY[Durability(internals.durability)]
+    nobody = pgettext("no member", "none")
+    yield "fault-tolerance", _("Cluster"), _fault_tolerance(status)
+    yield "node-id", _("This member"), status.node_id
+    yield "role", pgettext("Raft", "Role"), _(_ROLES[status.role])
+    yield "leader", _("Leader"), status.leader or nobody
+    yield "term", pgettext("Raft", "Term"), term_text(status.term)
+    yield "voted-for", _("Voted for"), status.voted_for or nobody
+    yield "last-log-index", _("Last log entry"), status.log.last_index
+    yield "last-log-term", _("Term of that entry"), term_text(status.log.last_term)
+    yield "durable-index", _("Stored up to"), status.log.durable_index
+    yield "commit-index", _("Committed up to"), status.commit_index
+    yield "applied-index", _("Applied up to"), status.applied_index
+    yield "snapshot-index", _("Compacted up to"), status.log.snapshot_index
+    yield "durability", pgettext("Raft", "Stored"), _(_DURABILITY[Durability(internals.durability)])
     yield from _introducer_rows(str(transport.introducer_state), transport.introducers)
+
+
+def _fault_tolerance(status: Status) -> str:
+    """The core's description exists only in English, so other languages get its conclusion."""
+    level, message = describe_fault_tolerance(status)
+    if current().tag.partition("-")[0] in ("", "en"):
+        return message
+    if level is Level.SAFE:
+        return ngettext("{n} member may fail.", "{n} members may fail.", status.fault_tolerance)
+    return _("Writes wait.") if level is Level.HALTED else _("No member can be spared.")
 
 
 def _introducer_rows(best: str, introducers: Sequence[IntroducerStatus]) -> Iterator[Row]:
     """Say whether this member can find others. If it has several introducers, also list them."""
-    text = _INTRODUCER.get(best, best)
+    text = _(_INTRODUCER.get(best, best))
     if len(introducers) < 2:
         error = introducers[0].error if introducers and best == "refused" else None
-        yield "introducer-state", "Introducer", f"{text}: {error}" if error else text
+        yield "introducer-state", _("Introducer"), f"{text}: {error}" if error else text
         return
-    yield "introducer-state", "Introducer", f"{text} (one is enough)" if best == "joined" else text
+    text = _("connected (one is enough)") if best == "joined" else text
+    yield "introducer-state", _("Introducer"), text
     for number, introducer in enumerate(introducers, 1):
         address = introducer.address.partition("://")[2]
-        state = "cannot be reached" if introducer.state == "lost" else _INTRODUCER[introducer.state]
+        is_lost = introducer.state == "lost"
+        state = _("cannot be reached") if is_lost else _(_INTRODUCER[introducer.state])
         reason = f": {introducer.error}" if introducer.state == "refused" else ""
-        yield f"introducer-{number}", f"Introducer {number}", f"{address}: {state}{reason}"
+        yield (
+            f"introducer-{number}",
+            _("Introducer {number}", number=number),
+            f"{address}: {state}{reason}",
+        )

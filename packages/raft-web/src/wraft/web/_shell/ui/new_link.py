@@ -8,19 +8,30 @@ from wraft.core import Node, NoLeader, OperationRefused, RaftError
 from wraft.core.errors import StorageFull
 from wraft.transport.common import Kind
 from wraft.web import html as h
-from wraft.web._shell.model.link_rotation import LinkRotation
+from wraft.web._i18n import N_, _
+from wraft.web._shell.model.link_rotation import LinkRotation, UnconfirmedState, UncopyableState
 from wraft.web._shell.ui.messages import button, dialog, error_text, line, more_view
 
 _CHANGES: Final = {
-    Kind.DEVICES: "The server deletes its copy, so you must be there together.",
-    Kind.KEPT: "It always works, because this site stores an encrypted copy.",
+    Kind.DEVICES: N_("The server deletes its copy, so you must be there together."),
+    Kind.KEPT: N_("It always works, because this site stores an encrypted copy."),
 }
-_ALONE: Final = "It starts from this device's copy. Anything newer stays on the others' devices."
-_DEMOTION: Final = "Your other devices become guests until they open the new owner link."
-_MORE: Final = (
+_ALONE: Final = N_(
+    "It starts from this device's copy. Anything newer stays on the others' devices."
+)
+_DEMOTION: Final = N_("Your other devices become guests until they open the new owner link.")
+_MORE: Final = N_(
     "The owner link and the view-only link are replaced too, so other owners also become guests. "
     "People keep what they have seen."
 )
+_REFUSALS: Final = {
+    UnconfirmedState: N_(
+        "Nothing was changed: this page may not show the right data, so follow its advice or try "
+        "again later."
+    ),
+    UncopyableState: N_("Nothing was changed: the app has a bug that prevents copying the data."),
+    StorageFull: N_("Nothing was changed: this browser has no space."),
+}
 
 
 class NewLinkDialog:
@@ -65,20 +76,20 @@ class NewLinkDialog:
         kind = self._kind if self._is_open else rotation.kind
         is_blocked = rotation.lacks_majority and not is_alone
         error = self._explain(rotation.error or (NoLeader("") if is_blocked else None))
-        purpose = "This shuts out people who should not have the link."
-        label = "Making it…" if rotation.is_busy else "Make a new link"
+        purpose = _("This shuts out people who should not have the link.")
+        label = _("Making it…") if rotation.is_busy else _("Make a new link")
         make = partial(self._recover if is_alone else rotation.make, kind)
-        cancel = "Close" if error or rotation.is_busy else "Keep this link"
+        cancel = _("Close") if error or rotation.is_busy else _("Keep this link")
         is_upgrade = kind is Kind.KEPT and self._current is Kind.DEVICES
-        send = "Send it to everybody who should stay: the old link shows nothing newer."
-        consequences = h.p("Send it to everybody." if is_alone else send), h.p(_DEMOTION)
+        send = _("Send it to everybody who should stay: the old link shows nothing newer.")
+        consequences = h.p(_("Send it to everybody.") if is_alone else send), h.p(_(_DEMOTION))
         content = (
-            h.h2("Make a new link?", id="raft-new-link"),
-            h.p(purpose if kind is self._current else _CHANGES[kind]),
-            is_alone and h.p(_ALONE, data_testid="without-the-others"),
+            h.h2(_("Make a new link?"), id="raft-new-link"),
+            h.p(purpose if kind is self._current else _(_CHANGES[kind])),
+            is_alone and h.p(_(_ALONE), data_testid="without-the-others"),
             not error and consequences,
-            more_view(_MORE),
-            rotation.is_busy and h.p("Keep this page open.", class_="quiet"),
+            more_view(_(_MORE)),
+            rotation.is_busy and h.p(_("Keep this page open."), class_="quiet"),
             line("new-link-error", error, "problem", "alert"),
             h.p(
                 button(label, "make-link", make, "primary" if is_upgrade else "danger"),
@@ -90,10 +101,16 @@ class NewLinkDialog:
 
     def _explain(self, error: RaftError | None) -> str:
         if isinstance(error, NoLeader):
-            why = "the server does not answer" if self._node.status().keepers else "nobody answers"
-            return f"Nothing was changed, because {why}. Try again later."
-        if isinstance(error, OperationRefused | StorageFull):
-            return f"Nothing was changed: {error_text(error)}."
+            if self._node.status().keepers:
+                return _(
+                    "Nothing was changed, because the server does not answer. Try again later."
+                )
+            return _("Nothing was changed, because nobody answers. Try again later.")
+        for kind, message in _REFUSALS.items():
+            if isinstance(error, kind):
+                return _(message)
+        if isinstance(error, OperationRefused):
+            return _("Nothing was changed: {error}.", error=error_text(error))
         if not error:
             return ""
-        return "No answer came in time. If it worked, this page opens the new link."
+        return _("No answer came in time. If it worked, this page opens the new link.")

@@ -8,12 +8,13 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from wraft.core import StorageError
-from wraft.core.errors import StorageInUse
+from wraft.core.errors import StorageFull, StorageInUse
 from wraft.storage.indexeddb import Browser
 from wraft.storage.localstorage import Area, lock_member
 from wraft.transport.common import Durability, InvalidInvitationError, Kind
 from wraft.transport.common.cluster_key import durability_of, kind_of, parse_invitation
 from wraft.web import html as h
+from wraft.web._i18n import N_, _
 from wraft.web._shell.model.consent import claim_person
 from wraft.web._shell.model.earlier_versions import open_copy
 from wraft.web._shell.model.link_rotation import (
@@ -39,7 +40,7 @@ from wraft.web._shell.storage.catalogue import (
     stored_clusters,
     with_old_links,
 )
-from wraft.web._shell.storage.cluster_store import MAX_TITLE, ClusterStore, bookmarks_of
+from wraft.web._shell.storage.cluster_store import MAX_TITLE, Bookmark, ClusterStore, bookmarks_of
 from wraft.web._shell.storage.data_file import MAX_FILE_BYTES, BadFile, kind_of_file
 from wraft.web._shell.storage.pending_changes import PendingChangeStore, delete_pending_changes
 from wraft.web._shell.ui.deletion import Candidate, deletion_question
@@ -48,16 +49,15 @@ from wraft.web._shell.ui.messages import KIND_NAMES, button, choice, error_text
 if TYPE_CHECKING:
     from wraft.web._shell.ui.document import Document
 
-_STORED: Final = {Durability.DISK: "", Durability.BROWSER: ", saved in the browser"}
 _KINDS: Final = {
-    Kind.DEVICES: "You must be there together.",
-    Kind.KEPT: "This site stores an encrypted copy.",
+    Kind.DEVICES: N_("You must be there together."),
+    Kind.KEPT: N_("This site stores an encrypted copy."),
 }
 _DURABILITIES: Final = {
-    Durability.DISK: ("When it is on the disk", "A browser crash loses nothing."),
+    Durability.DISK: (N_("When it is on the disk"), N_("A browser crash loses nothing.")),
     Durability.BROWSER: (
-        "When the browser has it",
-        "Faster. If most devices crash together, the last minute can be lost.",
+        N_("When the browser has it"),
+        N_("Faster. If most devices crash together, the last minute can be lost."),
     ),
 }
 
@@ -65,8 +65,9 @@ _DURABILITIES: Final = {
 def origin_text(document: Document, origin: Origin) -> str:
     """Say what a cluster is a copy of, without a full stop."""
     if origin.file:
-        return f"Opened from the file “{origin.file}”"
-    return f"Restored from the version of {document.time_text(origin.saved_at, is_exact=True)}"
+        return _("Opened from the file “{file}”", file=origin.file)
+    time = document.time_text(origin.saved_at, is_exact=True)
+    return _("Restored from the version of {time}", time=time)
 
 
 class Overview:
@@ -128,10 +129,18 @@ class Overview:
         rows = [self._row(cluster) for cluster in self._stored if cluster not in self._old_links]
         has_pending = any(cluster.name in self._pending for cluster in self._old_links)
         old_links = bool(self._old_links) and h.details(
-            h.summary("Old links", has_pending and " · Changes wait here", data_testid="old-links"),
+            h.summary(
+                _("Old links"),
+                has_pending and " · " + _("Changes wait here"),
+                data_testid="old-links",
+            ),
             h.ul(map(self._row, self._old_links), class_="rows"),
         )
-        clear = button(f"Delete all {noun}s from this browser", "clear-storage", self._ask_to_clear)
+        clear = button(
+            _("Delete all {nouns} from this browser", noun=noun),
+            "clear-storage",
+            self._ask_to_clear,
+        )
         return (
             h.div(
                 h.ul(rows, class_="rows", data_field="stored"),
@@ -148,27 +157,36 @@ class Overview:
         title = self._title(cluster)
         bookmark = cluster.bookmark
         ask = partial(self._ask_to_clear, cluster.name)
-        delete = button("✕", "delete", ask, "", aria_label=f"Delete {title}")
+        delete = button("✕", "delete", ask, "", aria_label=_("Delete {title}", title=title))
         if cluster.view_link is not None:
             view = partial(self._join, cluster.view_link.key)
-            open_ = button("Open", "continue", view, "", aria_label=f"Open {title}, view only")
+            open_ = button(
+                _("Open"),
+                "continue",
+                view,
+                "",
+                aria_label=_("Open {title}, view only", title=title),
+            )
             actions = h.span(open_, delete, class_="actions")
-            return h.li(h.span(h.b(title), h.small("View only")), actions, key=cluster.name)
+            return h.li(h.span(h.b(title), h.small(_("View only"))), actions, key=cluster.name)
         if bookmark is None:
-            text = h.span("Never opened here", h.small("Its link opens it"))
+            text = h.span(_("Never opened here"), h.small(_("Its link opens it")))
             return h.li(text, delete, key=cluster.name)
-        when = f"last used {self._document.time_text(bookmark.used)}" if bookmark.used else "new"
-        when = when if bookmark.is_chosen else f"from a link that you opened, {when}"
-        when = "old link" if cluster in self._old_links else when
-        note = f"{when[0].upper()}{when[1:]}{_STORED[durability_of(bookmark.key)]}"
+        note, label = self._last_use(bookmark, title, is_old_link=cluster in self._old_links)
+        if durability_of(bookmark.key) is Durability.BROWSER:
+            # Translators: {status} is a label such as "New" or "Last used {time}".
+            note = _("{status}, saved in the browser", status=note)
         if self._document.settings.keepers:
-            note = f"{KIND_NAMES[kind_of(bookmark.key)]}. {note}"
+            note = f"{_(KIND_NAMES[kind_of(bookmark.key)])}. {note}"
         enter = partial(self._enter, bookmark.key, bootstrap=False)
-        open_ = button("Open", "continue", enter, "", aria_label=f"Open {title}, {when}")
+        open_ = button(_("Open"), "continue", enter, "", aria_label=label)
         actions = h.span(open_, delete, class_="actions")
         origin = origin_of(self._store(bookmark.key))
-        where = "the new link" if cluster in self._old_links else "it"
-        pending = h.b("Changes wait here."), f" Open {where} to see them."
+        if cluster in self._old_links:
+            advice = _("Open the new link to see them.")
+        else:
+            advice = _("Open it to see them.")
+        pending = h.b(_("Changes wait here.")), f" {advice}"
         text = h.span(
             h.b(title),
             origin is not None
@@ -178,11 +196,37 @@ class Overview:
         )
         return h.li(text, actions, key=cluster.name)
 
+    def _last_use(self, bookmark: Bookmark, title: str, *, is_old_link: bool) -> tuple[str, str]:
+        """Return a row's note, and the accessible name of its button "Open"."""
+        if is_old_link:
+            return _("Old link"), _("Open {title}, old link", title=title)
+        if not bookmark.used:
+            if bookmark.is_chosen:
+                return _("New"), _("Open {title}, new", title=title)
+            return (
+                _("From a link that you opened, new"),
+                _("Open {title}, from a link that you opened, new", title=title),
+            )
+        time = self._document.time_text(bookmark.used)
+        if bookmark.is_chosen:
+            return (
+                _("Last used {time}", time=time),
+                _("Open {title}, last used {time}", title=title, time=time),
+            )
+        return (
+            _("From a link that you opened, last used {time}", time=time),
+            _(
+                "Open {title}, from a link that you opened, last used {time}",
+                title=title,
+                time=time,
+            ),
+        )
+
     def _new_card(self, noun: str) -> h.Element:
         choose_file = h.with_event(lambda event: event.target.nextElementSibling.click())
         choices = [
             choice(
-                *texts,
+                *map(_, texts),
                 name="durability",
                 value=durability,
                 checked=durability is self._durability,
@@ -195,26 +239,27 @@ class Overview:
         return h.div(
             has_choice and h.ul(map(self._kind_row, Kind), class_="rows"),
             h.p(
-                not has_choice and button(f"New {noun}", "start", self._start, "primary"),
-                h.button("Open a saved file", on_click=choose_file, data_testid="open-file"),
+                not has_choice
+                and button(_("New {noun}", noun=noun), "start", self._start, "primary"),
+                h.button(_("Open a saved file"), on_click=choose_file, data_testid="open-file"),
                 h.input(type="file", hidden=True, on_change=h.with_event(self._on_file)),
                 class_="buttons",
             ),
             h.details(
-                h.summary("Options", data_testid="options"),
-                h.fieldset(h.legend("When is a change saved?"), choices, class_="choice"),
+                h.summary(_("Options"), data_testid="options"),
+                h.fieldset(h.legend(_("When is a change saved?")), choices, class_="choice"),
             ),
             class_="card",
         )
 
     def _kind_row(self, kind: Kind) -> h.Element:
         settings = self._document.settings
-        name = KIND_NAMES[kind]
-        label = f"New {settings.noun}"
+        name = _(KIND_NAMES[kind])
+        label = _("New {noun}", noun=settings.noun)
         start = partial(self._start, kind)
         testid, style = ("start", "primary") if kind is settings.kind else ("start-other-kind", "")
         return h.li(
-            h.span(h.b(name), h.small(_KINDS[kind])),
+            h.span(h.b(name), h.small(_(_KINDS[kind]))),
             button(label, testid, start, style, aria_label=f"{label}: {name}"),
         )
 
@@ -225,15 +270,15 @@ class Overview:
             value=self._invalid_links[-1] if self._invalid_links else "",
             aria_invalid=bool(self._invalid_links),
             autofocus=len(self._invalid_links),
-            placeholder="Paste it here",
+            placeholder=_("Paste it here"),
             autocomplete="off",
             autocapitalize="off",
             spellcheck=False,
             data_testid="join-input",
         )
         return h.form(
-            h.p(h.label("Somebody sent you a link?", for_="raft-join")),
-            h.div(field, h.button("Open", type="submit", data_testid="join"), class_="copied"),
+            h.p(h.label(_("Somebody sent you a link?"), for_="raft-join")),
+            h.div(field, h.button(_("Open"), type="submit", data_testid="join"), class_="copied"),
             class_="card",
             on_submit=self._join,
         )
@@ -268,11 +313,27 @@ class Overview:
             key = self._document.settings.new_key(kind_of_file(text), self._durability)
             await open_copy(text, self._store(key), self._make_state())
         except BadFile as error:
-            messages.show(f"“{name}” was not opened. {error} Nothing was changed.")
+            # Translators: {reason} is one or more whole sentences.
+            message = _(
+                "“{name}” was not opened. {reason} Nothing was changed.",
+                name=name,
+                reason=str(error),
+            )
+            messages.show(message)
+        except StorageFull:
+            messages.show(
+                _(
+                    "This browser cannot store this file. Delete what you do not need, then try "
+                    "again. Nothing was changed."
+                )
+            )
         except StorageError as error:
             messages.show(
-                "This browser cannot store this file. Delete what you do not need, then try again "
-                f"({error_text(error)}). Nothing was changed."
+                _(
+                    "This browser cannot store this file. Delete what you do not need, then try "
+                    "again ({error}). Nothing was changed.",
+                    error=error_text(error),
+                )
             )
         else:
             note_origin(self._store(key), Origin(file=name))
@@ -292,7 +353,9 @@ class Overview:
             messages = self._document.messages
             noun = self._document.settings.noun
             messages.clear()  # messages about earlier attempts
-            messages.show(f"This is not the link of a {noun}. Copy the whole link and try again.")
+            messages.show(
+                _("This is not the link of a {noun}. Copy the whole link and try again.", noun=noun)
+            )
         else:
             self._invalid_links.clear()
             if (secret := find_owner_secret(link)) is not None:
@@ -361,11 +424,14 @@ class Overview:
                         delete_pending_changes(self._document.window.sessionStorage, app, name)
             except StorageInUse:
                 messages.show(
-                    f"One {self._document.settings.noun} was not deleted, because it is open in "
-                    "another tab. Close that tab, then delete again."
+                    _(
+                        "One {noun} was not deleted, because it is open in another tab. Close "
+                        "that tab, then delete again.",
+                        noun=self._document.settings.noun,
+                    )
                 )
             except StorageError as error:
-                messages.show(f"{error_text(error)}.")
+                messages.show(_("Not everything was deleted: {error}.", error=error_text(error)))
         await self.show()
 
     def _title(self, cluster: StoredCluster) -> str:
@@ -380,15 +446,17 @@ async def _read(file: Any) -> str:
     :raises BadFile: it is too large or not UTF-8, or the browser cannot read it
     """
     if file.size > MAX_FILE_BYTES:
-        raise BadFile("This file is too large.")
+        raise BadFile(_("This file is too large."))
     try:
         text = str(await file.text())  # without a BOM
         if "\N{REPLACEMENT CHARACTER}" in text:  # It stands for invalid bytes, or for itself.
             (await file.arrayBuffer()).to_bytes().decode()
     except UnicodeDecodeError:
         raise BadFile(
-            "This file is not UTF-8 text. If you edited it, save it as UTF-8 and try again."
+            _("This file is not UTF-8 text. If you edited it, save it as UTF-8 and try again.")
         ) from None
     except Exception as error:  # JsException exists only inside Pyodide
-        raise BadFile(f"This browser cannot read this file ({error_text(error)}).") from error
+        raise BadFile(
+            _("This browser cannot read this file ({error}).", error=error_text(error))
+        ) from error
     return text

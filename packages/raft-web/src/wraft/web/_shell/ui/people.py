@@ -8,6 +8,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from wraft.web import html as h
+from wraft.web._i18n import _
 from wraft.web._shell.model.identity import (
     COLOURS,
     MAX_DISPLAY_NAME,
@@ -57,7 +58,7 @@ class PeopleBar:
         profile = self._identity.profile
         if request and not self._consent.request:
             self._close()
-            self._document.messages.show_briefly(f"You are now {profile.name}.")
+            self._document.messages.show_briefly(_("You are now {name}.", name=profile.name))
             self._document.redraw()
         elif self._step == self._waiting and self._consent.is_declined:
             self._close()
@@ -88,17 +89,20 @@ class PeopleBar:
         if rest := others[count:]:
             items.append(_item(f"+{len(rest)}", ", ".join(person.name for person in rest)))
         # Nobody knows the initials of a name that the page made up.
-        short = initials(profile.name) if profile.chosen else "You"
+        # Translators: It stands in a small circle instead of initials: at most three letters.
+        short = initials(profile.name) if profile.chosen else _("You")
         own = button(
             short,
             "own-person",
             self.edit,
             "person own",
             style=_colour(css_colour(profile.colour)),
-            title=f"{profile.name} (you)",
-            aria_label=f"{short}: you are {profile.name}. Change it",
+            title=_("{name} (you)", name=profile.shown_name),
+            aria_label=_(
+                "{initials}: you are {name}. Change it", initials=short, name=profile.shown_name
+            ),
         )
-        listed = h.ul(items, hidden=not items, aria_label="Also here", data_testid="others-here")
+        listed = h.ul(items, hidden=not items, aria_label=_("Also here"), data_testid="others-here")
         return h.div(listed, own, class_="presence")
 
     def dialog(self) -> h.Element:
@@ -127,12 +131,14 @@ class PeopleBar:
         ]
         is_listed = profile.id in self._identity.directory.profiles
         return h.form(
-            h.h2("Who are you?" if is_arriving else "Your name and colour", id="raft-profile"),
-            h.label("Your name, which the others see", for_="raft-name"),
+            h.h2(
+                _("Who are you?") if is_arriving else _("Your name and colour"), id="raft-profile"
+            ),
+            h.label(_("Your name, which the others see"), for_="raft-name"),
             h.input(
                 id="raft-name",
                 name="name",
-                value=profile.name,
+                value=profile.shown_name,
                 maxlength=MAX_DISPLAY_NAME,
                 autocomplete="off",
                 enterkeyhint="done",
@@ -142,14 +148,16 @@ class PeopleBar:
             ),
             not is_arriving and (_swatches(profile.colour), self._others()),
             h.p(
-                h.button("Save", type="submit", class_="primary", data_testid="save-person"),
-                button("Not now" if is_arriving else "Cancel", "cancel-person", self._close, ""),
+                h.button(_("Save"), type="submit", class_="primary", data_testid="save-person"),
+                button(
+                    _("Not now") if is_arriving else _("Cancel"), "cancel-person", self._close, ""
+                ),
                 is_listed and not is_arriving and self._leave_button(profile, "text"),
                 class_="buttons",
             ),
             is_listed and not is_arriving and self._link_button(),
             h.div(
-                h.p("Been here before?", class_="quiet"), known, class_="known", hidden=not known
+                h.p(_("Been here before?"), class_="quiet"), known, class_="known", hidden=not known
             ),
             on_submit=self._save,
         )
@@ -157,16 +165,20 @@ class PeopleBar:
     def _question(self, profile: Profile) -> h.Element:
         name = profile.name
         noun = self._document.settings.noun
-        text = f"What you do in this {noun} will count as theirs. If not, choose another name."
+        text = _(
+            "What you do in this {noun} will count as theirs. If not, choose another name.",
+            noun=noun,
+        )
         is_entitled = self._consent.is_entitled(profile.id)
         confirm = partial(self._request, profile)
         return h.div(
-            h.h2(f"Are you the {name} who was here before?", id="raft-profile"),
+            h.h2(_("Are you the {name} who was here before?", name=name), id="raft-profile"),
             h.p(text),
-            not is_entitled and h.p(f"{name} or an owner of this {noun} must confirm it."),
+            not is_entitled
+            and h.p(_("{name} or an owner of this {noun} must confirm it.", name=name, noun=noun)),
             h.p(
-                self._delayed_button(f"I am {name}", "confirm-person", confirm),
-                button("No", "reject-person", self._reject, "", on_mount=_focus),
+                self._delayed_button(_("I am {name}", name=name), "confirm-person", confirm),
+                button(_("No"), "reject-person", self._reject, "", on_mount=_focus),
                 class_="buttons",
             ),
             key="question",
@@ -178,23 +190,31 @@ class PeopleBar:
             return None
         name = self._identity.directory.name_of(request.person)
         noun = self._document.settings.noun
-        own = self._identity.profile.name
-        content: h.Child = h.p("Waiting for a connection. Keep this page open.", role="status")
+        own = self._identity.profile.shown_name
+        content: h.Child = h.p(_("Waiting for a connection. Keep this page open."), role="status")
         if self._presence.is_closed:
-            content = h.p("This link was replaced. Open the new one first.")
+            content = h.p(_("This link was replaced. Open the new one first."))
         elif consent.is_sent and not consent.is_entitled(request.person):
             content = (
-                h.p(f"Enter this code in the {noun} on your other device, or tell it to an owner."),
+                h.p(
+                    _(
+                        "Enter this code in the {noun} on your other device, or tell it to an owner.",
+                        noun=noun,
+                    )
+                ),
                 h.p(request.code, class_="request-code", data_testid="request-code"),
-                self._opens_links and h.p("Or open your personal link."),
-                h.p(f"Until then you are {own}, and what you do keeps that name.", class_="quiet"),
+                self._opens_links and h.p(_("Or open your personal link.")),
+                h.p(
+                    _("Until then you are {name}, and what you do keeps that name.", name=own),
+                    class_="quiet",
+                ),
             )
         return h.div(
-            h.h2(f"Continue as {name}", id="raft-profile"),
+            h.h2(_("Continue as {name}", name=name), id="raft-profile"),
             content,
             h.p(
-                self._delayed_button("Withdraw", "withdraw-request", self._withdraw),
-                button("Close", "cancel-person", self._close, "primary", on_mount=_focus),
+                self._delayed_button(_("Withdraw"), "withdraw-request", self._withdraw),
+                button(_("Close"), "cancel-person", self._close, "primary", on_mount=_focus),
                 class_="buttons",
             ),
             key="waiting",
@@ -202,16 +222,17 @@ class PeopleBar:
 
     def _link_button(self) -> h.Child:
         show = partial(self._show, self._link_step)
-        link = button("Your personal link…", "show-personal-link", show, "")
+        link = button(_("Your personal link…"), "show-personal-link", show, "")
         return self._opens_links and h.p(link, class_="personal")
 
     def _link_step(self) -> h.Element:
         return h.div(
-            h.h2("Your personal link", id="raft-profile"),
-            h.p("Save it in your notes. Open it on a new device, or if this one is cleared."),
+            h.h2(_("Your personal link"), id="raft-profile"),
+            h.p(_("Save it in your notes. Open it on a new device, or if this one is cleared.")),
             self._link(),
             h.p(
-                button("Done", "cancel-person", self._close, "", on_mount=_focus), class_="buttons"
+                button(_("Done"), "cancel-person", self._close, "", on_mount=_focus),
+                class_="buttons",
             ),
             key="link",
         )
@@ -224,26 +245,43 @@ class PeopleBar:
                 h.input(
                     readonly=True,
                     value=url,
-                    aria_label="Personal link",
+                    aria_label=_("Personal link"),
                     data_testid="personal-link",
                 ),
                 self._clipboard.button("copy-personal-link", url, "copy primary"),
                 class_="copied link",
             ),
-            h.p(h.b("Do not send it to others:"), f" it lets them act as {profile.name}."),
+            h.p(
+                # Translators: This is bold, and "it lets them act as {name}." follows it.
+                h.b(_("Do not send it to others:")),
+                " ",
+                # Translators: This follows "Do not send it to others:".
+                _("it lets them act as {name}.", name=profile.shown_name),
+            ),
         )
 
     def _leaving(self) -> h.Element:
-        name = self._identity.profile.name
-        ways = f"another device of {name} or an owner must confirm it"
-        link = ", unless you save this personal link" if self._opens_links else ""
+        name = self._identity.profile.shown_name
+        if self._opens_links:
+            text = _(
+                "If you want to come back, another device of {name} or an owner must confirm it, "
+                "unless you save this personal link.",
+                name=name,
+            )
+        else:
+            text = _(
+                "If you want to come back, another device of {name} or an owner must confirm it.",
+                name=name,
+            )
         return h.div(
-            h.h2(f"Stop being {name} here?", id="raft-profile"),
-            h.p(f"If you want to come back, {ways}{link}."),
+            h.h2(_("Stop being {name} here?", name=name), id="raft-profile"),
+            h.p(text),
             self._opens_links and self._link(),
             h.p(
-                self._delayed_button(f"I am not {name}", "confirm-leaving", self._leave),
-                button("Cancel", "cancel-person", self._close, "", on_mount=_focus),
+                self._delayed_button(
+                    _("I am not {name}", name=name), "confirm-leaving", self._leave
+                ),
+                button(_("Cancel"), "cancel-person", self._close, "", on_mount=_focus),
                 class_="buttons",
             ),
             key="leaving",
@@ -255,11 +293,13 @@ class PeopleBar:
     def _continued(self, profile: Profile) -> h.Element:
         noun = self._document.settings.noun
         return h.div(
-            h.h2(f"You are {profile.name} in this {noun}", id="raft-profile"),
-            h.p("Only the device that chose this name can change it.", class_="quiet"),
+            h.h2(
+                _("You are {name} in this {noun}", name=profile.name, noun=noun), id="raft-profile"
+            ),
+            h.p(_("Only the device that chose this name can change it."), class_="quiet"),
             self._others(),
             h.p(
-                button("Done", "cancel-person", self._close, "primary"),
+                button(_("Done"), "cancel-person", self._close, "primary"),
                 self._leave_button(profile, ""),
                 class_="buttons",
             ),
@@ -268,12 +308,12 @@ class PeopleBar:
 
     def _leave_button(self, profile: Profile, kind: str) -> h.Element:
         ask = partial(self._show, self._leaving)
-        return button(f"I am not {profile.name}", "other-person", ask, kind)
+        return button(_("I am not {name}", name=profile.name), "other-person", ask, kind)
 
     def _others(self) -> h.Element:
         others = [h.li(other.name, style=_colour(other.colour)) for other in self._people.others]
         return h.div(
-            h.h3("Also here", id="raft-others"),
+            h.h3(_("Also here"), id="raft-others"),
             h.ul(others, class_="people", aria_labelledby="raft-others"),
             hidden=not others,
         )
@@ -371,13 +411,13 @@ def _swatches(chosen: int) -> h.Element:
     radio = partial(h.input, type="radio", name="colour")
     swatches = [
         h.label(
-            radio(value=number, checked=number == chosen, aria_label=name),
+            radio(value=number, checked=number == chosen, aria_label=_(name)),
             class_="person",
             style=_colour(value),
         )
         for number, (name, value) in enumerate(COLOURS.items())
     ]
-    return h.fieldset(h.legend("Colour"), swatches, class_="colours")
+    return h.fieldset(h.legend(_("Colour")), swatches, class_="colours")
 
 
 def _item(short: str, names: str, style: str | None = None) -> h.Element:

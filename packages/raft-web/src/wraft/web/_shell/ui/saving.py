@@ -14,19 +14,42 @@ from typing import TYPE_CHECKING, Final
 from wraft.core import STABLE, is_keeper
 from wraft.core.errors import Removed
 from wraft.core.unstable import Level
-from wraft.web._shell.ui.messages import count_text
+from wraft.web._i18n import N_, _, ngettext
 from wraft.web.app import Saving
 
 if TYPE_CHECKING:
     from wraft.core import Status
 
 
-_WORDS: Final = ("no", "one", "two", "three", "four")
-_WAIT: Final = "Changes wait here."
-_MAY_CLOSE: Final = "You can close this page."
+# Translators: All texts of the status bar should have at most 28 characters, to fit on a phone.
+_WAIT: Final = N_("Changes wait here.")
 
-CONNECTING: Final = Saving(Level.FRAGILE, "Connecting…")
-CHANGING_KIND: Final = Saving(Level.FRAGILE, "Changing where it is saved…", "Keep this page open.")
+_SPARE: Final = {
+    1: N_("Any one can be closed."),
+    2: N_("Any two can be closed."),
+    3: N_("Any three can be closed."),
+    4: N_("Any four can be closed."),
+}
+
+
+class _Constant(Saving):
+    """A message that is made before the language is known, and translated when it is read."""
+
+    __slots__ = ()
+
+    @property
+    def message(self) -> str:  # type: ignore[override]
+        return _(super().message)
+
+    @property
+    def advice(self) -> str:  # type: ignore[override]
+        return super().advice and _(super().advice)
+
+
+CONNECTING: Final[Saving] = _Constant(Level.FRAGILE, N_("Connecting…"))
+CHANGING_KIND: Final[Saving] = _Constant(
+    Level.FRAGILE, N_("Changing where it is saved…"), N_("Keep this page open.")
+)
 
 
 class _Saved(Saving):
@@ -93,7 +116,9 @@ def describe_saving(
     )
     saving = next(messages)
     if unsaved and not is_warning(saving):
-        return _Saved(Level.FRAGILE, saving.message, f"Except for {count_text(unsaved, 'change')}.")
+        # Translators: This follows a text such as "Saved on a server."
+        advice = ngettext("Except for {n} change.", "Except for {n} changes.", unsaved)
+        return _Saved(Level.FRAGILE, saving.message, advice)
     return saving
 
 
@@ -106,77 +131,92 @@ def _halted(
     status: Status, *, is_closed: bool, is_borrowed: bool, is_refused: bool
 ) -> Iterator[Saving]:
     if is_closed:
-        yield Saving(Level.HALTED, "This link was replaced.", "It gets no more changes.")
+        yield Saving(Level.HALTED, _("This link was replaced."), _("It gets no more changes."))
     if status.recovery.removed_by_recovery:
-        yield Saving(Level.HALTED, "Restored on another device.", "This copy gets no changes.")
+        yield Saving(
+            Level.HALTED, _("Restored on another device."), _("This copy gets no changes.")
+        )
     if status.stopped_by(Removed):
-        yield Saving(Level.HALTED, "This device was removed.", "It gets no more changes.")
+        yield Saving(Level.HALTED, _("This device was removed."), _("It gets no more changes."))
     if status.error is not None:
-        yield Saving(Level.HALTED, "This device has stopped.", "It saves no more changes.")
+        yield Saving(Level.HALTED, _("This device has stopped."), _("It saves no more changes."))
     if status.comparison.replay_differs:
-        yield Saving(Level.HALTED, "What you see may be wrong.", _WAIT)
+        yield Saving(Level.HALTED, _("What you see may be wrong."), _(_WAIT))
     if status.state.error is not None:
-        yield Saving(Level.HALTED, "This page is out of date.", _WAIT)
+        yield Saving(Level.HALTED, _("This page is out of date."), _(_WAIT))
     if is_borrowed:
-        yield Saving(Level.FRAGILE, "Possibly not the newest.", _WAIT)
+        yield Saving(Level.FRAGILE, _("Possibly not the newest."), _(_WAIT))
     if is_refused:
-        yield Saving(Level.HALTED, _WAIT, "The server does not save.")
+        yield Saving(Level.HALTED, _(_WAIT), _("The server does not save."))
 
 
 def _waiting(status: Status, reach: _Reach) -> Iterator[Saving]:
     if reach.missing > 0 and status.leader not in status.connected:
         if reach.lacks_servers and reach.majority == 1:
-            yield Saving(Level.HALTED, _WAIT, "The server is not connected.")
+            yield Saving(Level.HALTED, _(_WAIT), _("The server is not connected."))
         if reach.lacks_servers:
-            yield Saving(Level.HALTED, _WAIT, "Too few servers answer.")
+            yield Saving(Level.HALTED, _(_WAIT), _("Too few servers answer."))
         if reach.is_alone:  # This is common with a list of few people, so it is no alarm.
-            yield Saving(Level.FRAGILE, _WAIT, "Nobody else is connected.")
-        devices = "A device" if reach.missing == 1 else f"{reach.missing} devices"
-        yield Saving(Level.HALTED, _WAIT, f"{devices} must come back.")
+            yield Saving(Level.FRAGILE, _(_WAIT), _("Nobody else is connected."))
+        if reach.missing == 1:
+            yield Saving(Level.HALTED, _(_WAIT), _("A device must come back."))
+        advice = ngettext(
+            "{n} device must come back.", "{n} devices must come back.", reach.missing
+        )
+        yield Saving(Level.HALTED, _(_WAIT), advice)
     if status.leader is None:
         if status.recovery.recovering_members:
-            yield Saving(Level.HALTED, "Changes may be missing.", "Open the other devices.")
+            yield Saving(Level.HALTED, _("Changes may be missing."), _("Open the other devices."))
         if status.voters and set(status.voters) <= set(status.state.outdated_members):
-            yield Saving(Level.HALTED, _WAIT, "The others need an update.")
+            yield Saving(Level.HALTED, _(_WAIT), _("The others need an update."))
         yield CONNECTING
 
 
 def _impaired(status: Status, reach: _Reach, *, is_slow: bool) -> Iterator[Saving]:
     if status.node_id in status.comparison.corrupt_members:
-        yield Saving(Level.HALTED, "This device has other data.", "Keep this page open.")
+        yield Saving(Level.HALTED, _("This device has other data."), _("Keep this page open."))
     if status.recovering or status.node_id not in reach.members:
-        yield Saving(Level.FRAGILE, "Getting the newest changes…")
+        yield Saving(Level.FRAGILE, _("Getting the newest changes…"))
     if is_slow:  # A frozen voter still counts as connected.
-        yield Saving(Level.FRAGILE, "Saving…", "Keep this page open.")
+        yield Saving(Level.FRAGILE, _("Saving…"), _("Keep this page open."))
     # Until the configuration is committed, the keeper may not have received it.
     is_handed_over = reach.on_servers and status.configuration.settled
     if any(map(is_keeper, status.configuration.outgoing + status.voters)) and not is_handed_over:
-        yield Saving(Level.FRAGILE, "Saving on the server…", "Keep this page open.")
+        yield Saving(Level.FRAGILE, _("Saving on the server…"), _("Keep this page open."))
     if status.state.newer_commands:
-        yield Saving(Level.FRAGILE, "Some changes wait here.", "They need an update.")
+        yield Saving(Level.FRAGILE, _("Some changes wait here."), _("They need an update."))
     if reach.lacks_servers:
-        yield _Saved(Level.FRAGILE, "Saved via another device.", "The server is not connected.")
+        yield _Saved(
+            Level.FRAGILE, _("Saved via another device."), _("The server is not connected.")
+        )
     if reach.missing > 0:  # It reaches the majority only through its leader.
-        yield _Saved(Level.FRAGILE, "Saved via another device.")
+        yield _Saved(Level.FRAGILE, _("Saved via another device."))
     if reach.voters < reach.majority:
-        yield Saving(Level.FRAGILE, "Saving is slow.", "A device is behind.")
+        yield Saving(Level.FRAGILE, _("Saving is slow."), _("A device is behind."))
 
 
 def _saved(status: Status, reach: _Reach) -> Iterator[Saving]:
     if reach.on_servers:
-        yield _Saved(Level.SAFE, "Saved on a server.", _MAY_CLOSE)
-    saved = f"Saved. {reach.devices} devices connected."
-    if (spare := status.fault_tolerance) > 0:
-        count = _WORDS[spare] if spare < len(_WORDS) else spare
-        yield _Saved(Level.SAFE, saved, f"Any {count} can be closed.")
+        yield _Saved(Level.SAFE, _("Saved on a server."), _("You can close this page."))
+    saved = ngettext("Saved. {n} device connected.", "Saved. {n} devices connected.", reach.devices)
+    if (spare := status.fault_tolerance) in _SPARE:
+        yield _Saved(Level.SAFE, saved, _(_SPARE[spare]))
+    if spare > 0:
+        yield _Saved(
+            Level.SAFE, saved, ngettext("Any {n} can be closed.", "Any {n} can be closed.", spare)
+        )
     if reach.voters > 1:
-        needed = "both" if reach.devices == 2 else f"{reach.voters} of them"
-        yield _Saved(Level.FRAGILE, saved, f"Changes need {needed}.")
+        if reach.devices == 2:
+            yield _Saved(Level.FRAGILE, saved, _("Changes need both."))
+        advice = ngettext("Changes need {n} of them.", "Changes need {n} of them.", reach.voters)
+        yield _Saved(Level.FRAGILE, saved, advice)
     # There is a single voter.
     if reach.is_alone:
-        yield _Saved(Level.FRAGILE, "Saved on this device.", "To share it, keep it open.")
+        yield _Saved(Level.FRAGILE, _("Saved on this device."), _("To share it, keep it open."))
     if reach.devices == 1:
-        yield _Saved(Level.FRAGILE, "Saved on this device.")
+        yield _Saved(Level.FRAGILE, _("Saved on this device."))
     if status.node_id in status.voters:
-        yield _Saved(Level.FRAGILE, saved, "Changes need this device.")
-    yield _Saved(Level.FRAGILE, saved, "Changes need the other one." if reach.devices == 2 else "")
+        yield _Saved(Level.FRAGILE, saved, _("Changes need this device."))
+    yield _Saved(
+        Level.FRAGILE, saved, _("Changes need the other one.") if reach.devices == 2 else ""
+    )

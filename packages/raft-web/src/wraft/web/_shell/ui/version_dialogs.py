@@ -1,14 +1,16 @@
 """The banner and the dialogs for versions set aside, daily versions and files."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from functools import partial
 from itertools import starmap
 from typing import Any, Final
 
 from wraft.core import RaftError, StorageError
+from wraft.core.errors import StorageFull
 from wraft.core.host import Contents
 from wraft.web import html as h
+from wraft.web._i18n import _, format_number, ngettext
 from wraft.web._shell.model.daily_versions import saved_at
 from wraft.web._shell.model.earlier_versions import EarlierVersions, Version
 from wraft.web._shell.model.identity import Identity
@@ -33,25 +35,36 @@ _MAX_NAME: Final = 30
 def doubtful_file_question(noun: str) -> Question:
     """Return the warning before a state that may be wrong is saved as a file."""
     lines = (
-        f"This page may not read the whole {noun} correctly.",
-        "Items in the file may be missing or wrong. Keep your earlier files.",
+        _("This page may not read the whole {noun} correctly.", noun=noun),
+        _("Items in the file may be missing or wrong. Keep your earlier files."),
     )
-    return Question("Save a file that may be wrong?", lines, "Save it anyway", "Cancel")
+    return Question(_("Save a file that may be wrong?"), lines, _("Save it anyway"), _("Cancel"))
+
+
+def _quoted(text: str) -> str:
+    return _("“{text}”", text=text)
 
 
 def _some_of(names: Sequence[str], limit: int) -> str:
-    more = f" and {len(names) - limit} more" if len(names) > limit else ""
-    return ", ".join(f"“{name}”" for name in names[:limit]) + more
+    items = ", ".join(map(_quoted, names[:limit]))
+    if (more := len(names) - limit) <= 0:
+        return items
+    return ngettext("{items} and {n} more", "{items} and {n} more", more, items=items)
+
+
+def _summary(items: Iterable[Item]) -> str:
+    names = [f"{text[:_MAX_NAME]}…" if text[_MAX_NAME:] else text for text, _command in items]
+    return _some_of(names, _MAX_SUMMARISED)
 
 
 def _differences(missing: MissingItems, now: Any, old: Any) -> list[str]:
     """Say how an earlier version differs from the current state. Raises what the app raises."""
     lines = []
-    for label, items in ("Missing now", missing(now, old)), ("Added since", missing(old, now)):
-        names = [f"{text[:_MAX_NAME]}…" if text[_MAX_NAME:] else text for text, _ in items]
-        if names:
-            lines.append(f"{label}: {_some_of(names, _MAX_SUMMARISED)}")
-    return lines or ["The same entries as now"]
+    if gone := _summary(missing(now, old)):
+        lines.append(_("Missing now: {items}", items=gone))
+    if added := _summary(missing(old, now)):
+        lines.append(_("Added since: {items}", items=added))
+    return lines or [_("The same entries as now")]
 
 
 class VersionDialogs:
@@ -86,7 +99,9 @@ class VersionDialogs:
             try:
                 text = encode_file(store.app, read(), store.kind)
             except Exception as error:  # noqa: BLE001  (the app's code)
-                document.messages.show(f"The file could not be made: {error_text(error)}.")
+                document.messages.show(
+                    _("The file could not be made: {error}.", error=error_text(error))
+                )
             else:
                 document.download(text)
 
@@ -111,7 +126,7 @@ class VersionDialogs:
         if self._add:
             actions["add-old-version"] = partial(self._add, first.text)
         banner = set_aside_banner(first, noun, more=len(versions) - 1, can_add=bool(self._add))
-        return banners_view("Old version", [banner], actions)
+        return banners_view(_("Old version"), [banner], actions)
 
     def open_dialog(self) -> None:
         """List the daily versions."""
@@ -127,7 +142,8 @@ class VersionDialogs:
             with suppress(Exception):  # The app's code may raise, and the version may be damaged.
                 now = self._room.optimistic_state
                 return _differences(versions.missing, now, versions.state_in(file))
-        return [f"{len(file.encode()):,} bytes"]
+        size = len(file.encode())
+        return [ngettext("{size} byte", "{size} bytes", size, size=format_number(size))]
 
     def _close_dialog(self) -> None:
         self._listed = None
@@ -137,15 +153,19 @@ class VersionDialogs:
             return dialog("versions", None, self._close_dialog)
         noun = self._document.settings.noun
         content = (
-            h.h2("Earlier versions", id="raft-versions"),
+            h.h2(_("Earlier versions"), id="raft-versions"),
             h.p(
-                f"This device keeps a version from each day you open this {noun}, and from before "
-                "a lot is deleted. They stay a month, if there is space.",
-                not self._listed and " It has none at the moment.",
+                _(
+                    "This device keeps a version from each day you open this {noun}, and from "
+                    "before a lot is deleted. They stay a month, if there is space.",
+                    noun=noun,
+                ),
+                # Translators: "It" is this device, and "none" are earlier versions.
+                not self._listed and " " + _("It has none at the moment."),
             ),
             h.ul(starmap(self._row, self._listed.items()), class_="rows"),
             h.p(
-                button("Close", "close-versions", self._close_dialog, "", autofocus=True),
+                button(_("Close"), "close-versions", self._close_dialog, "", autofocus=True),
                 class_="buttons",
             ),
         )
@@ -160,8 +180,8 @@ class VersionDialogs:
         add = self._add
         restore = partial(self._ask_to_restore, saved_at(item))
         actions = h.span(
-            add and button("Add what is missing…", "add-version", partial(choose, add)),
-            button("Restore…", "restore-version", partial(choose, restore)),
+            add and button(_("Add what is missing…"), "add-version", partial(choose, add)),
+            button(_("Restore…"), "restore-version", partial(choose, restore)),
             class_="actions",
         )
         when = self._document.time_text(saved_at(item), is_exact=True)
@@ -171,25 +191,36 @@ class VersionDialogs:
         document = self._document
         noun = self._document.settings.noun
         lines = (
-            f"The version of {document.time_text(seconds, is_exact=True)} gets its own link.",
-            f"The current {noun} stays as it is, under “Your {noun}s”.",
-            "Others see the restored one only if you invite them to it.",
+            _(
+                "The version of {time} gets its own link.",
+                time=document.time_text(seconds, is_exact=True),
+            ),
+            _("The current {noun} stays as it is, under “Your {nouns}”.", noun=noun),
+            _("Others see the restored one only if you invite them to it."),
         )
-        question = Question(f"Restore it as a new {noun}?", lines, "Restore", "Cancel")
+        question = Question(
+            _("Restore it as a new {noun}?", noun=noun), lines, _("Restore"), _("Cancel")
+        )
         document.dialog.ask(question, lambda: document.spawn(self._restore(file, seconds)))
 
     async def _restore(self, file: str, seconds: int) -> None:
         try:
             key = await self._earlier_versions.restore(file, seconds)
+        except StorageFull:
+            self._document.messages.show(
+                _("This version was not restored: this browser has no space.")
+            )
         except (BadFile, StorageError) as error:
-            self._document.messages.show(f"This version was not restored: {error_text(error)}.")
+            self._document.messages.show(
+                _("This version was not restored: {error}.", error=error_text(error))
+            )
         else:
             self._document.window.location.hash = format_fragment(key, "/")
 
     def _ask_to_add(self, file: str, room: FullRoom[Any], missing: MissingItems) -> None:
         """Name the items that only the old version has, and propose them if the user agrees."""
         if not has_data(room.status):  # All items would seem to be missing.
-            self._document.messages.show("Wait until this device has joined again.", "note")
+            self._document.messages.show(_("Wait until this device has joined again."), "note")
             return
         try:
             old = self._earlier_versions.state_in(file)
@@ -204,7 +235,7 @@ class VersionDialogs:
         def add() -> None:
             self._on_add()
             # Compare again, because somebody may have added them meanwhile.
-            for _, command in compare():
+            for _text, command in compare():
                 if command is not None:
                     with suppress(RaftError):  # The room has shown it.
                         room.propose(command)
@@ -213,25 +244,33 @@ class VersionDialogs:
         dialog = self._document.dialog
         if names := [text for text, command in items if command is not None]:
             lines = [
-                f"Only the old version has {_some_of(names, MAX_LISTED)}.",
-                "This includes what somebody has deleted since.",
-                "Everybody who has this link will see what you add.",
+                _("Only the old version has {items}.", items=_some_of(names, MAX_LISTED)),
+                _("This includes what somebody has deleted since."),
+                _("Everybody who has this link will see what you add."),
             ]
-            dialog.ask(Question("Add what is missing?", lines, "Add it", "Change nothing"), add)
+            dialog.ask(
+                Question(_("Add what is missing?"), lines, _("Add it"), _("Change nothing")), add
+            )
         elif items:
-            lines = ["Only the old version has this. Tell the people concerned:"]
-            lines += [f"“{text}”" for text, _ in items]
-            question = Question("This cannot be added automatically", lines, "Done", "Later")
+            lines = [_("Only the old version has this. Tell the people concerned:")]
+            lines += [_quoted(text) for text, _command in items]
+            question = Question(
+                _("This cannot be added automatically"), lines, _("Done"), _("Later")
+            )
             dialog.ask(question, partial(self._earlier_versions.retire, file))
         else:
-            self._document.messages.show("The old version has nothing more to add.", "note")
+            self._document.messages.show(_("The old version has nothing more to add."), "note")
 
     def _ask_to_delete(self, version: Version) -> None:
         question = Question(
-            f"Delete the old version of this {self._document.settings.noun}?",
-            ("Anything only in that version is lost permanently, unless you saved it as a file.",),
-            confirm="Delete",
-            cancel="Keep it",
+            _("Delete the old version of this {noun}?", noun=self._document.settings.noun),
+            (
+                _(
+                    "Anything only in that version is lost permanently, unless you saved it as a file."
+                ),
+            ),
+            confirm=_("Delete"),
+            cancel=_("Keep it"),
             is_destructive=True,
         )
         self._document.dialog.ask(question, partial(self._earlier_versions.delete, version))
