@@ -7,7 +7,9 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final, Literal, NamedTuple
 
+from wraft.core import Refused
 from wraft.web import html as h
+from wraft.web._i18n import N_, _, localize, ngettext
 
 Kind = Literal["error", "note"]
 
@@ -20,8 +22,8 @@ BRIEF: Final = 8.0
 _LONG: Final = 250
 """Characters from which a message scrolls. It then takes the focus, so that keys can scroll it."""
 
-KIND_NAMES: Final = {"devices": "Only on our devices", "kept": "Always available"}
-"""What pages call each kind of cluster."""
+KIND_NAMES: Final = {"devices": N_("Only on our devices"), "kept": N_("Always available")}
+"""What pages call each kind of cluster. Pass a name to `_` to show it."""
 
 
 def button(
@@ -45,7 +47,7 @@ def more_view(*lines: str) -> h.Child:
     """Return the lines that few people need, folded away behind "More"."""
     paragraphs = [h.p(text) for text in lines if text]
     return bool(paragraphs) and h.details(
-        h.summary("More"), paragraphs, class_="more", data_testid="more"
+        h.summary(_("More")), paragraphs, class_="more", data_testid="more"
     )
 
 
@@ -66,7 +68,12 @@ class Message(NamedTuple):
     @property
     def line(self) -> str:
         """The text, with the count if it is above 1."""
-        return self.text if self.times == 1 else f"{self.text} ({self.times} times)"
+        if self.times == 1:
+            return self.text
+        # Translators: {message} is a whole message, which has been shown {n} times.
+        return ngettext(
+            "{message} ({n} time)", "{message} ({n} times)", self.times, message=self.text
+        )
 
 
 class MessageBar:
@@ -115,7 +122,7 @@ class MessageBar:
                 h.span(message.line, class_="long", tabindex=0)
                 if len(message.text) > _LONG
                 else h.span(message.line),
-                button("Dismiss", "dismiss", partial(self.dismiss, message.text)),
+                button(_("Dismiss"), "dismiss", partial(self.dismiss, message.text)),
                 class_=message.kind,
                 key=message.text,
             )
@@ -159,14 +166,12 @@ class ConfirmDialog:
         self._open = question, on_confirm, on_cancel
         self._draw()
 
-    async def confirm(
-        self, question: str, yes: str = "OK", *, is_destructive: bool = False
-    ) -> bool:
-        """Show `question`, and return whether the user chooses `yes`."""
+    async def confirm(self, question: str, yes: str = "", *, is_destructive: bool = False) -> bool:
+        """Show `question`, and return whether the user chooses `yes`, by default "OK"."""
         answer: asyncio.Queue[bool] = asyncio.Queue()
         on_confirm, on_cancel = (partial(answer.put_nowait, value) for value in (True, False))
         self.ask(
-            Question(question, (), yes, "Cancel", is_destructive=is_destructive),
+            Question(question, (), yes or _("OK"), _("Cancel"), is_destructive=is_destructive),
             on_confirm,
             on_cancel,
         )
@@ -174,7 +179,7 @@ class ConfirmDialog:
 
     def _answer(self, *, confirmed: bool) -> None:
         if self._open is not None:
-            (_, on_confirm, on_cancel), self._open = self._open, None
+            (_question, on_confirm, on_cancel), self._open = self._open, None
             self._draw()  # first, because closing gives the focus back
             if confirmed:
                 on_confirm()
@@ -205,6 +210,9 @@ def count_text(number: int, noun: str) -> str:
 
 
 def error_text(error: BaseException) -> str:
-    """The error's message without a full stop at the end, or its class if it has no message."""
-    text = str(error).strip().rstrip(".")
-    return text or type(error).__name__
+    """The error's message without a full stop at the end, or its class if it has no message.
+
+    Only a refusal is translated. Any other error is a technical detail.
+    """
+    text = localize(str(error)) if isinstance(error, Refused) else str(error)
+    return text.strip().rstrip(".") or type(error).__name__
