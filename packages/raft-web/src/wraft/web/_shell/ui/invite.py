@@ -334,11 +334,9 @@ class Invitation:
                 class_="copied link",
             ),
             h.p(
-                # Translators: This is bold, and "it lets them manage the {noun}…" follows it.
-                h.b(_("Do not send it to guests:")),
+                h.b(_("Do not send it to guests.")),
                 " ",
-                # Translators: This follows "Do not send it to guests:".
-                _("it lets them manage the {noun} and lock you out.", noun=noun),
+                _("It lets them manage the {noun} and lock you out.", noun=noun),
             ),
         )
 

@@ -41,7 +41,8 @@ def _rejoin_question(*, is_unreadable: bool) -> Question:
     else:
         lines = [
             _(
-                "You get a new copy when another device is here. Your pending changes are sent then."
+                "You get a new copy when another device is here. Your pending changes are "
+                "sent then."
             ),
             _(
                 "Anything only in this copy is lost permanently. You can save a file first, from "

@@ -198,7 +198,8 @@ class PeopleBar:
             content = (
                 h.p(
                     _(
-                        "Enter this code in the {noun} on your other device, or tell it to an owner.",
+                        "Enter this code in the {noun} on your other device, or tell it to "
+                        "an owner.",
                         noun=noun,
                     )
                 ),
@@ -252,11 +253,9 @@ class PeopleBar:
                 class_="copied link",
             ),
             h.p(
-                # Translators: This is bold, and "it lets them act as {name}." follows it.
-                h.b(_("Do not send it to others:")),
+                h.b(_("Do not send it to others.")),
                 " ",
-                # Translators: This follows "Do not send it to others:".
-                _("it lets them act as {name}.", name=profile.shown_name),
+                _("It lets them act as {name}.", name=profile.shown_name),
             ),
         )
 

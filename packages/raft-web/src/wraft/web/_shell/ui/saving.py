@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from wraft.core import Status
 
 
-# Translators: All texts of the status bar should have at most 28 characters, to fit on a phone.
+# Translators: Like all texts of the status bar, this should have at most 28 characters.
 _WAIT: Final = N_("Changes wait here.")
 
 _SPARE: Final = {
@@ -38,12 +38,16 @@ class _Constant(Saving):
     __slots__ = ()
 
     @property
-    def message(self) -> str:  # type: ignore[override]
+    def message(self) -> str:
         return _(super().message)
 
     @property
-    def advice(self) -> str:  # type: ignore[override]
+    def advice(self) -> str:
         return super().advice and _(super().advice)
+
+    def __iter__(self) -> Iterator[str]:
+        """JavaScript views get the fields through `_asdict`, which iterates."""
+        return iter((self.level, self.message, self.advice))
 
 
 CONNECTING: Final[Saving] = _Constant(Level.FRAGILE, N_("Connecting…"))

@@ -266,7 +266,8 @@ class VersionDialogs:
             _("Delete the old version of this {noun}?", noun=self._document.settings.noun),
             (
                 _(
-                    "Anything only in that version is lost permanently, unless you saved it as a file."
+                    "Anything only in that version is lost permanently, unless you saved it "
+                    "as a file."
                 ),
             ),
             confirm=_("Delete"),
