@@ -152,6 +152,8 @@ class KeeperInfo(Struct, frozen=True):
     """The cluster key is devices-only, so any claim of a copy or a replaced link is ignored."""
     available_bytes: int = 0
     """The size of the largest state that it has space for, if less than `max_bytes`; else 0."""
+    error_code: str = ""
+    """The kind of `error`: a `Rejection.reason`, "forged" or "unsupported"; "" without an error."""
 
 
 class KeeperChanged(Struct, frozen=True, tag=True):
@@ -305,7 +307,7 @@ class KeeperConnection:
         :raises OperationRefused: the keeper rejects the request
         """
         if self.info.keeper_id is None and not self.info.is_closed:
-            self._update(error=None)
+            self._update(error=None, error_code="")
             await self._ask(
                 partial(self.send, frames.Create()),
                 lambda: self.info.keeper_id or self.info.error,
@@ -364,7 +366,7 @@ class KeeperConnection:
     def _report(self, reason: str, message: str) -> None:
         self._reason = reason
         self._reported_at = time.monotonic()
-        self._update(error=message)
+        self._update(error=message, error_code=reason)
 
     def _report_forgery(self) -> None:
         self._report(
@@ -476,7 +478,7 @@ class KeeperConnection:
                 heartbeat_at_ping = self._heartbeat
                 self.send(frames.Ping())
             if self.info.error and now - self._reported_at > _ERROR_LIFETIME:
-                self._update(error=None)
+                self._update(error=None, error_code="")
 
     async def _write(self, socket: Socket) -> None:
         while self._queue or not self._is_closing:
@@ -566,6 +568,7 @@ class KeeperConnection:
         self._update(
             connected=True,
             error=None if is_over else info.error,
+            error_code="" if is_over else info.error_code,
             keeper_id=copy.keeper_id,
             used_bytes=copy.used_bytes,
             max_bytes=copy.max_bytes,
@@ -594,7 +597,7 @@ class KeeperConnection:
             has_grown = 0 < self._match_index < reply.match_index
             self._match_index = max(self._match_index, reply.match_index)
             if has_grown and self.info.error and self._reason in _NO_SPACE:
-                self._update(error=None)
+                self._update(error=None, error_code="")
         opened = await open_reply(self._log_key, header, reply)
         encoded = encode_message(opened, encode_header(header))
         if self._heartbeat is not None and isinstance(reply, AppendReply) and not self.peers:
