@@ -211,7 +211,7 @@ export function mountModule(module, element, python) {
     invite: () => void call("invite"),
     openMenu: () => void call("open_menu"),
     askName: () => promise((settle) => python.call("ask_name", [], settle)),
-    confirm: (question, yes = "OK") =>
+    confirm: (question, yes = "") =>
       promise((settle) => python.call("confirm", [question, yes], settle)),
   });
 

@@ -16,6 +16,7 @@ import msgspec
 
 from wraft.core import InvalidConfig, QueryFailed, RaftError, Refused
 from wraft.core.unstable import CommandDecoder, Method, commands_of, copy_of, isolated, queries_of
+from wraft.web._i18n import localize
 from wraft.web._view.introspection import attributes_of
 
 if TYPE_CHECKING:
@@ -89,7 +90,7 @@ def describe_error(error: Exception) -> dict[str, object]:
     for name in attributes_of(type(error)):
         with suppress(AttributeError, TypeError):  # It was too large to send, or is not JSON.
             details[name] = msgspec.to_builtins(getattr(error, name), str_keys=True)
-    return {"name": "Refused", "message": str(error), "type": kind, "details": details}
+    return {"name": "Refused", "message": localize(str(error)), "type": kind, "details": details}
 
 
 def _make_call(method: Method, title: str, arguments: object) -> Any:
