@@ -15,9 +15,10 @@ from wraft.core import Status
 from wraft.core.status import PeerStatus
 from wraft.web._shell.model.lost_majority import ASK_AFTER, OFFER_AFTER
 from wraft.web._shell.ui.bar import banners_view
+from wraft.web._shell.ui.facts import Facts
 from wraft.web._shell.ui.menu import STORAGE_INTERVAL, AfterStop, Menu
 from wraft.web._shell.ui.messages import BRIEF
-from wraft.web._shell.ui.screen import Facts, decide
+from wraft.web._shell.ui.screen import decide
 from wraft.web.html import Child
 
 X_LEARNS = {"connected": ("b", "x"), "learners": ("x",)}

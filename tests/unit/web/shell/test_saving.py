@@ -9,8 +9,10 @@ import pytest
 from tests.unit.statuses import make_status
 from wraft.core.errors import Superseded
 from wraft.core.status import Comparison, Mismatch
+from wraft.web._shell.ui.facts import Facts
+from wraft.web._shell.ui.obstacles import stopped_notice
 from wraft.web._shell.ui.saving import describe_saving
-from wraft.web._shell.ui.screen import Facts, decide, stopped_notice
+from wraft.web._shell.ui.screen import decide
 
 ALONE: dict[str, Any] = {"voters": ("a",), "connected": (), "fault_tolerance": 0}
 COUPLE = {**ALONE, "learners": ("b",), "connected": ("b",)}

@@ -12,13 +12,9 @@ from wraft.storage.localstorage import QUOTA
 from wraft.web._shell.storage.cluster_store import has_data
 from wraft.web._shell.storage.storage_manager import StorageEstimate
 from wraft.web._shell.ui.connection import UNREACHABLE
-from wraft.web._shell.ui.screen import (
-    RECOVERED_ALONE,
-    Facts,
-    decide,
-    recovery_notes,
-    storage_warning,
-)
+from wraft.web._shell.ui.facts import Facts
+from wraft.web._shell.ui.reminders import storage_warning
+from wraft.web._shell.ui.screen import RECOVERED_ALONE, decide, recovery_notes
 
 MB, GB = 1024**2, 1024**3
 NEW = {"node_id": "d", "voters": (), "connected": (), "applied_index": 0}

@@ -4,7 +4,8 @@ import pytest
 
 from tests.unit.statuses import make_status
 from tests.unit.web.shell.browser import CounterApp, Devices
-from wraft.web._shell.ui.screen import Facts, decide
+from wraft.web._shell.ui.facts import Facts
+from wraft.web._shell.ui.screen import decide
 from wraft.web.app import PageOptions
 
 

@@ -202,8 +202,11 @@ class Room(Protocol[T_co]):
         :returns: `me.has_name`, which is False if they cancel
         """
 
-    def confirm(self, question: str, yes: str = "OK") -> Awaitable[bool]:
-        """Ask before a destructive action, and return whether the user chose the red `yes`."""
+    def confirm(self, question: str, yes: str = "") -> Awaitable[bool]:
+        """Ask before a destructive action, and return whether the user chose the red `yes`.
+
+        :param yes: the label of that button; by default "OK", in the page's language
+        """
 
     @property
     def saving(self) -> Saving:
@@ -271,7 +274,7 @@ class FullRoom(Room[T_co], Protocol[T_co]):
         """Like `propose`, but the caller shows a refusal, unless the page was reloaded since."""
 
     def show_refusal(self, message: str) -> None:
-        """Tell the user why a command was refused."""
+        """Tell the user why a command was refused. `message` is translated like a `Refused`."""
 
     def cancel_refresh(self) -> None:
         """Cancel the scheduled call of `Page.refresh`, because the page is already redrawing."""

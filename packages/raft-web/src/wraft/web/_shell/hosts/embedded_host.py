@@ -20,6 +20,7 @@ from pyodide.code import run_js
 from wraft.core import Stopped
 from wraft.core.unstable import Level
 from wraft.transport.common.cluster_key import LINK_QUERY, parse_invitation
+from wraft.web._i18n import _
 from wraft.web._shell.hosts.tab import Ending, Tab, last_used
 from wraft.web._shell.page.urls import introducer_urls, own_link, parse_fragment, repair_link
 from wraft.web._shell.runtime.pyodide_event_loop import FastWebLoop, allow_late_timers, install
@@ -88,7 +89,7 @@ class EmbeddedHost:
             key = _invitation_in_address()
         async with AsyncExitStack() as stack:
             if key is None:
-                last, _ = await stack.enter_async_context(last_used(self._settings.name))
+                last, _release = await stack.enter_async_context(last_used(self._settings.name))
                 key = last.key if last and last.used else None  # There is no overview to ask in.
                 create = key is None
             self.key = key or self._settings.new_key()
@@ -123,11 +124,11 @@ class EmbeddedHost:
                 tab.other_tabs.close()
                 ending = await run(*self._destination(), bootstrap=False)
             if self._closing:
-                self._end(f"This {noun} is closed.")
+                self._end(_("This {noun} is closed.", noun=noun))
             elif ending is Ending.MOVED:
                 self._end(moved_screen(noun).message)
             else:
-                self._end("This device has stopped. Reload the page to continue.")
+                self._end(_("This device has stopped. Reload the page to continue."))
         except Exception as error:  # noqa: BLE001  (`join` raises it, or the user learns of it)
             if self._shown.done():
                 self._end(error_screen(error, noun).message)
@@ -213,7 +214,7 @@ class EmbeddedHost:
         await self._document.attach(bar=self._has_bar)
         return await self._room.ask_name()
 
-    async def confirm(self, question: str, yes: str = "OK") -> bool:
+    async def confirm(self, question: str, yes: str = "") -> bool:
         """See `wraft.web.Room`, and `ask_name`."""
         await self._document.attach(bar=self._has_bar)
         return await self._room.confirm(question, yes)
@@ -282,7 +283,8 @@ class EmbeddedHost:
         if fragment.key in {None, self.key}:  # Back can lead to an address without a key.
             runner.set_route(fragment.route if fragment.key else "/")
         else:
-            self._messages.show(f"Reload the page to open this other {self._settings.noun}.")
+            noun = self._settings.noun
+            self._messages.show(_("Reload the page to open this other {noun}.", noun=noun))
 
     def _on_page_show(self, event: Any) -> None:
         if event.persisted and self._tab.runner:  # from the cache: the member had left the cluster
@@ -371,12 +373,12 @@ def _invitation_in_address() -> str | None:
     text = str(location.hash)
     repaired = repair_link(query, text)
     if repaired is None and query == LINK_QUERY:
-        raise CannotJoin("This link is not complete: its end was cut off. Ask for it again.")
+        raise CannotJoin(_("This link is not complete: its end was cut off. Ask for it again."))
     fragment = parse_fragment(repaired or "")
     if fragment.key is not None and fragment.key in query.lower():  # There it reaches the server.
         window.history.replaceState(window.history.state, "", f"{LINK_QUERY}{repaired}")
     if fragment.view_key is not None:
-        raise CannotJoin("This page cannot open a view-only link. Ask for an edit link.")
+        raise CannotJoin(_("This page cannot open a view-only link. Ask for an edit link."))
     return fragment.key
 
 

@@ -17,7 +17,6 @@ from wraft.core import MsgpackDecoder, Refused
 from wraft.core.unstable import DecodedEntry, SessionCommands, latest_entries
 from wraft.transport.common import JsonDecoder
 from wraft.web._shell.page.urls import is_own_origin
-from wraft.web._shell.ui.connection import UNREACHABLE
 
 if TYPE_CHECKING:
     from wraft.web._shell.hosts.tab import Tab
@@ -143,9 +142,12 @@ def _report_of(presenter: Presenter) -> Report:
     links = room.internals.links.values()
     entries = latest_entries(presenter.node.host, _SEARCHED_ENTRIES)
     headline = presenter.document.window.document.querySelector("[data-headline]")
-    error = status.error or ("" if status.connected else presenter.network.error(status))
-    if error == UNREACHABLE and presenter.network.keepers is None:  # No window can be asleep.
-        error = _BLOCKED
+    network = presenter.network
+    error = status.error or ""
+    if not (error or status.connected):
+        error = network.error(status)
+        if network.has_silent_peer() and network.keepers is None:  # No window can be asleep.
+            error = _BLOCKED
     return Report(
         key=presenter.store.key,
         role=status.role.value,
@@ -159,7 +161,7 @@ def _report_of(presenter: Presenter) -> Report:
         pending=sum(change.error is None for change in room.changes),
         refused=sum(isinstance(change.error, Refused) for change in room.changes),
         headline=str(headline.textContent) if headline else "",
-        introducer=presenter.network.introducer_state(),
+        introducer=network.introducer_state(),
         error=error,
     )
 

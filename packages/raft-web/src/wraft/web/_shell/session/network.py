@@ -7,6 +7,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
 from wraft.transport.webrtc import IntroducerRejected, TransportEvent
+from wraft.web._i18n import _
 from wraft.web._shell.page.urls import introducer_urls
 from wraft.web._shell.ui.connection import (
     CLONED,
@@ -69,6 +70,10 @@ class Network:
         offline = document.is_offline()
         return self._failures.describe(introducer, self.direct.error, offline=offline)
 
+    def has_silent_peer(self) -> bool:
+        """Whether the latest `error` says only that a device does not answer."""
+        return self._failures.has_silent_peer(self.introducer_state())
+
     def _on_event(self, event: TransportEvent) -> None:
         self._failures.on_event(event)
         if warning := event_notice(event):
@@ -76,5 +81,5 @@ class Network:
         elif isinstance(event, IntroducerRejected) and event.code == "replaced":
             self._displacements[event.address] += 1
             if self._displacements[event.address] >= _CLONE_DISPLACEMENTS:
-                self._document.messages.show(CLONED)
+                self._document.messages.show(_(CLONED))
         self._document.redraw()

@@ -13,6 +13,7 @@ from wraft.core.recovery import force_new_cluster
 from wraft.storage.localstorage import free_units
 from wraft.transport.common import Durability, Kind
 from wraft.web import html as h
+from wraft.web._i18n import _
 from wraft.web._shell.model.borrowed_state import BorrowedState, Stopwatch
 from wraft.web._shell.model.deletions import Deletions
 from wraft.web._shell.model.handover import KeeperHandover
@@ -23,12 +24,13 @@ from wraft.web._shell.storage.cluster_store import MAX_TITLE, Evict, has_data
 from wraft.web._shell.ui import connection
 from wraft.web._shell.ui.bar import Actions, banners_view, bar_view, opening_view
 from wraft.web._shell.ui.expiry_notice import ExpiryNotice
+from wraft.web._shell.ui.facts import Facts
 from wraft.web._shell.ui.invite import Invitation
 from wraft.web._shell.ui.menu import AfterStop, Menu, status_rows
 from wraft.web._shell.ui.messages import Question, button
 from wraft.web._shell.ui.new_link import NewLinkDialog
 from wraft.web._shell.ui.overview import origin_text
-from wraft.web._shell.ui.screen import Facts, Screen, decide, recovery_notes
+from wraft.web._shell.ui.screen import Screen, decide, recovery_notes
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status
@@ -147,7 +149,8 @@ class Presenter:
             if self.rotation.notes.is_first:  # There is nothing to warn of, now or next time.
                 self.rotation.note(is_new=False)
         if origin := announce_origin(self.store):
-            text = f"{origin_text(document, origin)}. This copy has its own link."
+            # Translators: {origin} is a line such as "Opened from the file “list.json”".
+            text = _("{origin}. This copy has its own link.", origin=origin_text(document, origin))
             document.messages.show_briefly(text)
         document.show("bar", self._view)
         if document.app is None:
@@ -268,8 +271,11 @@ class Presenter:
         except StorageFull:
             if self.store.find_bookmark() is None:  # Otherwise only its title is old.
                 self.document.messages.show(
-                    f"This browser cannot remember this {self.document.settings.noun}. Keep the "
-                    "link: only it leads back here.",
+                    _(
+                        "This browser cannot remember this {noun}. Keep the link: only it "
+                        "leads back here.",
+                        noun=self.document.settings.noun,
+                    ),
                     "note",
                 )
 
@@ -332,6 +338,7 @@ class Presenter:
             peers=[str(peer.state) for peer in peers.values()],
             searched=self._searching.seconds(holds=introducer == "joined" and not error),
             connection_error=error,
+            has_silent_peer=self.network.has_silent_peer(),
             is_offline=document.is_offline(),
             has_met_others=self._has_met_others,
             may_recover=self.menu.majority.offers,
@@ -377,24 +384,24 @@ class Presenter:
         # Without the app there is nothing to say about its data, unless this device has stopped.
         if screen.opening and facts.status.error is None:
             return None
-        banners = banners_view("Notices", screen.banners, self._actions())
+        banners = banners_view(_("Notices"), screen.banners, self._actions())
         if self.document.settings.is_demo:
             return banners, bar_view(screen.saving, None)
         versions = button(
-            "Earlier versions…", "earlier-versions", self._version_dialogs.open_dialog
+            _("Earlier versions…"), "earlier-versions", self._version_dialogs.open_dialog
         )
         entries = (
-            h.a(f"Your {facts.noun}s", href="#overview", data_testid="overview"),
-            button("Your name and colour…", "edit-person", people.edit),
-            self._opens_links and button("Owner link…", "for-owners", self._show_owner_link),
-            button("Save as a file", "save-file", self._save_file),
+            h.a(_("Your {nouns}", noun=facts.noun), href="#overview", data_testid="overview"),
+            button(_("Your name and colour…"), "edit-person", people.edit),
+            self._opens_links and button(_("Owner link…"), "for-owners", self._show_owner_link),
+            button(_("Save as a file"), "save-file", self._save_file),
             self._opens_links and versions,
         )
         rows = status_rows(facts.status, self.room.internals, self.network.direct)
         panel = self.menu.view(facts.status, entries, rows)
         if facts.has_bar:
             menu = self.menu.toggle(), panel
-            invite = button("Invite", "invite", self.invitation.open, "plain primary")
+            invite = button(_("Invite"), "invite", self.invitation.open, "plain primary")
             controls = bar_view(
                 screen.saving, menu, people.view(), not facts.replacement and invite
             )
@@ -435,7 +442,7 @@ class Presenter:
 
     def _invite(self) -> None:
         if self.rotation.replacement(self.node.status()):
-            self.document.messages.show_briefly("To invite somebody, open the new link first.")
+            self.document.messages.show_briefly(_("To invite somebody, open the new link first."))
         else:
             self.invitation.open()
             self.document.redraw()
@@ -444,7 +451,7 @@ class Presenter:
         try:
             await self.rotation.adopt_left_behind(self._evict)
         except StorageInUse:
-            self.document.messages.show("Close the tab that shows the old link, then try again.")
+            self.document.messages.show(_("Close the tab that shows the old link, then try again."))
             return
         self.poll()  # It retires the versions that have nothing to add, and updates the banner.
         if not self._facts().has_old_version:
@@ -459,11 +466,16 @@ class Presenter:
 
     def _ask_to_accept_replay(self) -> None:
         lines = (
-            "Saved items may be missing or different, and deleted ones may be back.",
-            "Everybody else gets this version too, even if theirs is right. You cannot undo this.",
+            _("Saved items may be missing or different, and deleted ones may be back."),
+            _(
+                "Everybody else gets this version too, even if theirs is right. You cannot "
+                "undo this."
+            ),
         )
-        title = f"Keep the {self.document.settings.noun} as you see it now?"
-        question = Question(title, lines, "Keep it for everybody", "Wait", is_destructive=True)
+        title = _("Keep the {noun} as you see it now?", noun=self.document.settings.noun)
+        question = Question(
+            title, lines, _("Keep it for everybody"), _("Wait"), is_destructive=True
+        )
         accept = partial(self.node.admin.take_snapshot, accept_replay=True)
         self.document.dialog.ask(question, accept)
 

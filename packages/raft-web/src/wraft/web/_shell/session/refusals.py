@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from wraft.web import html as h
+from wraft.web._i18n import _
 from wraft.web._shell.ui.errors import refused_change
 from wraft.web._shell.ui.messages import Question
 
@@ -50,10 +51,10 @@ class Refusals:
             self._document.redraw()
 
         question = Question(
-            "Discard what was not saved?",
-            ("Copy what you still need first.",),
-            confirm="Discard",
-            cancel="Keep it",
+            _("Discard what was not saved?"),
+            (_("Copy what you still need first."),),
+            confirm=_("Discard"),
+            cancel=_("Keep it"),
             is_destructive=True,
             details=lambda: h.ul(rows, class_="rows"),
         )

@@ -28,7 +28,7 @@ from wraft.core.errors import QuotaExceeded
 from wraft.core.unstable import Codec, Guess, require_proposable
 from wraft.web._shell.model.presence import MARK, Presence
 from wraft.web._shell.page.urls import format_fragment, parse_fragment
-from wraft.web._shell.ui.errors import failed_write, obsolete_change, refused_change
+from wraft.web._shell.ui.errors import failed_write, obsolete_change, refusal_text, refused_change
 from wraft.web._shell.ui.people import PeopleBar
 from wraft.web._shell.ui.saving import CONNECTING
 from wraft.web._view.introspection import uses_sender
@@ -385,7 +385,7 @@ class MemberRoom(BaseRoom):
             self._document.messages.show(failed_write(error))
 
     def show_refusal(self, message: str) -> None:
-        self._refusal = message or "This is not possible now."
+        self._refusal = refusal_text(message)
         self._document.messages.show(self._refusal, "note")
 
     @property

@@ -16,6 +16,7 @@ from wraft.core.host import Advice
 from wraft.core.unstable import releases_of
 from wraft.storage.localstorage import LocalStorage
 from wraft.transport.common import CombinedTransport, Kind, new_node_id
+from wraft.web._i18n import _
 from wraft.web._shell.model.earlier_versions import EarlierVersions
 from wraft.web._shell.model.identity import Identity
 from wraft.web._shell.session.network import Network
@@ -256,9 +257,9 @@ class MemberRunner:
     # --- called by the member and its parts -----------------------------------------------------
 
     def _on_fragile_changes(self, exist: bool) -> None:  # noqa: FBT001  (a callback)
-        self._document.messages.dismiss(NO_SPACE)
+        self._document.messages.dismiss(_(NO_SPACE))
         if exist:
-            self._document.messages.show(NO_SPACE)
+            self._document.messages.show(_(NO_SPACE))
 
     def _on_storage_lost(self, error: Exception) -> None:
         """The browser deleted the journal. The member's promises are gone, so it must stop."""

@@ -17,6 +17,7 @@ from wraft.core.unstable import Level
 from wraft.storage.localstorage import Area
 from wraft.transport.keeper import SourceStatus, follow
 from wraft.web import html as h
+from wraft.web._i18n import N_, _
 from wraft.web._shell.model.borrowed_state import Stopwatch
 from wraft.web._shell.model.daily_versions import DailyVersions
 from wraft.web._shell.model.identity import Directory
@@ -24,8 +25,11 @@ from wraft.web._shell.session.room import BaseRoom
 from wraft.web._shell.storage.cluster_store import MAX_TITLE, ViewLink
 from wraft.web._shell.storage.data_file import decode_file, encode_file
 from wraft.web._shell.ui.bar import banners_view, opening_view
-from wraft.web._shell.ui.errors import ErrorScreen, outdated_notice
-from wraft.web._shell.ui.screen import STUCK_AFTER, Opening, viewer_misread_banner
+from wraft.web._shell.ui.errors import ErrorScreen, outdated_notice, refusal_text
+from wraft.web._shell.ui.facts import Opening
+from wraft.web._shell.ui.messages import translation_or
+from wraft.web._shell.ui.obstacles import viewer_misread_banner
+from wraft.web._shell.ui.opening import STUCK_AFTER
 from wraft.web._shell.ui.version_dialogs import doubtful_file_question
 from wraft.web.app import Commands, Person, Saving
 
@@ -33,13 +37,13 @@ if TYPE_CHECKING:
     from wraft.transport.common import ViewKey
     from wraft.transport.keeper import Platform, Token
     from wraft.web._shell.ui.document import Document
-    from wraft.web.app import FullRoom, Page
+    from wraft.web.app import Page
 
 _log = logging.getLogger("wraft.web")
 
 _SAVE_INTERVAL: Final = 5.0  # seconds
 
-_NOBODY: Final = Person("viewer", "Viewer", "#6a7080", "")
+_NO_SERVER: Final = N_("The server does not answer, or cannot be used now.")
 
 
 class ViewerSession:
@@ -77,8 +81,11 @@ class ViewerSession:
         """Show the data that the keepers at these URLs have, until the page is closed."""
         document = self._document
         if not keepers:
-            why = f"A view-only link needs a server to store the {self._noun}. This site has none."
-            document.show_error(ErrorScreen(why, "Ask its sender for an edit link."))
+            why = _(
+                "A view-only link needs a server to store the {noun}. This site has none.",
+                noun=self._noun,
+            )
+            document.show_error(ErrorScreen(why, _("Ask its sender for an edit link.")))
             return
         document.show("opening", lambda: opening_view(Opening(self._describe()), self._noun))
         document.show_screen("opening")
@@ -169,7 +176,7 @@ class ViewerSession:
             document.freeze()
             document.show_error(self._explain(error))
         elif self._has_something_to_show() and document.screen == "opening":
-            document.show_app(self._page, cast("FullRoom[Any]", self._room))
+            document.show_app(self._page, cast(_("FullRoom[Any]"), self._room))
             document.show("bar", self._bar)
 
     def _bar(self) -> h.Child:
@@ -179,13 +186,13 @@ class ViewerSession:
         state = h.span(self._describe(), class_="advice", data_testid="view-state")
         line = h.p(
             h.span(class_=("lamp", is_live and "safe"), aria_hidden=True),
-            h.span("You can only look. ", state, role="status", data_testid="view-bar"),
-            h.a(f"Your {self._noun}s", href="#overview", data_testid="overview"),
+            h.span(_("You can only look."), " ", state, role="status", data_testid="view-bar"),
+            h.a(_("Your {nouns}", noun=self._noun), href="#overview", data_testid="overview"),
             class_="line viewing",
         )
         return (
-            banners_view("Notices", banners, {"save-misread": self._save_file}),
-            h.section(line, class_="bar", aria_label="Status"),
+            banners_view(_("Notices"), banners, {"save-misread": self._save_file}),
+            h.section(line, class_="bar", aria_label=_("Status")),
         )
 
     def _describe(self) -> str:
@@ -193,35 +200,51 @@ class ViewerSession:
         noun = self._noun
         is_shown = self._document.screen == "running"
         if status.is_replaced:
-            return f"This {noun} has a new link, and this one shows no more changes. Ask for it."
+            return _(
+                "This {noun} has a new link, and this one shows no more changes. Ask for it.",
+                noun=noun,
+            )
         if isinstance(self._viewer.error, MissingRelease):
             return outdated_notice(self._document.update, lacks_release=True)
         if is_shown and self._may_be_wrong():
-            return "What you see may be wrong."
+            return _("What you see may be wrong.")
         if status.is_live:
-            return "Changes appear as they are made."
+            return _("Changes appear as they are made.")
         if status.has_no_copy:
-            warning = "It may be out of date. " if is_shown else ""
-            return warning + (
-                f"A view-only link works only while the server stores the {noun}, and it does not. "
-                "Ask the sender to open it again."
+            error = _(
+                "A view-only link works only while the server stores the {noun}, and it does "
+                "not. Ask the sender to open it again.",
+                noun=noun,
             )
-        error = "This device is offline." if self._document.is_offline() else status.error
+        elif self._document.is_offline():
+            error = _("This device is offline.")
+        else:
+            error = status.error and translation_or(status.error, _NO_SERVER)
         if is_shown:
-            return f"It may be out of date. {error}".strip()
+            warning = _("It may be out of date.")
+            return f"{warning} {error}".strip()
+        if status.has_no_copy:
+            return error
         if error and time.monotonic() - self._began >= STUCK_AFTER:
-            return f"{error} This page keeps trying."
-        return f"Getting the {noun}…" if self._viewer.index else f"Looking for the {noun}…"
+            return error + " " + _("This page keeps trying.")
+        return (
+            _("Getting the {noun}…", noun=noun)
+            if self._viewer.index
+            else _("Looking for the {noun}…", noun=noun)
+        )
 
     def _explain(self, error: RaftError) -> ErrorScreen:
         if isinstance(error, WrongApp):
             return ErrorScreen(
-                "This link belongs to another app.", "Ask its sender for the whole link."
+                _("This link belongs to another app."), _("Ask its sender for the whole link.")
             )
         _log.warning("The data cannot be shown: %s", error)
         return ErrorScreen(
-            f"This version of the page cannot show the {self._noun} as it is now.",
-            "Try again to get the newest version. If that does not help, tell the link's sender.",
+            _("This version of the page cannot show the {noun} as it is now.", noun=self._noun),
+            _(
+                "Try again to get the newest version. If that does not help, tell the link's "
+                "sender."
+            ),
         )
 
 
@@ -230,17 +253,20 @@ class ViewerRoom(BaseRoom):
 
     can_write = is_owner = False
     changes = people = ()
-    me = _NOBODY
-    saving = Saving(Level.FRAGILE, "You can only look.")
     copy: Contents | None = None
     """The state of the last visit, until a keeper has sent the current one."""
 
     def __init__(self, document: Document, key: ViewKey, route: str, viewer: Viewer[Any]) -> None:
         super().__init__(document, str(key), route, time.time)
+        # Translators: The name of a person who has opened a view-only link.
+        self.me = Person("viewer", _("Viewer"), "#6a7080", "")
+        self.saving = Saving(Level.FRAGILE, _("You can only look."))
         self._viewer = viewer
         self._directory = Directory()
         noun = document.settings.noun
-        self._refusal = f"You can only look at this {noun}. To change it, ask for an edit link."
+        self._refusal = _(
+            "You can only look at this {noun}. To change it, ask for an edit link.", noun=noun
+        )
         self.do: Any = Commands(type(viewer.state), self.propose)
 
     @property
@@ -269,7 +295,7 @@ class ViewerRoom(BaseRoom):
         )
 
     def propose(self, command: Any) -> asyncio.Future[Any]:
-        self.show_refusal(self._refusal)
+        self._show_note(self._refusal)
         return self.propose_quietly(command)
 
     def propose_quietly(self, _command: Any) -> asyncio.Future[Any]:
@@ -279,16 +305,19 @@ class ViewerRoom(BaseRoom):
         return future
 
     async def ask_name(self) -> bool:
-        self.show_refusal(self._refusal)
+        self._show_note(self._refusal)
         return False
 
     def invite(self) -> None:
-        self.show_refusal(self._refusal)
+        self._show_note(self._refusal)
 
     def open_menu(self) -> None:
-        self.show_refusal(self._refusal)
+        self._show_note(self._refusal)
 
     def show_refusal(self, message: str) -> None:
+        self._show_note(refusal_text(message))
+
+    def _show_note(self, message: str) -> None:
         self._document.messages.dismiss(message)
         self._document.messages.show(message, "note")
 

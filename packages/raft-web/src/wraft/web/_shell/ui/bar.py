@@ -3,8 +3,9 @@
 from collections.abc import Callable, Sequence
 
 from wraft.web import html as h
+from wraft.web._i18n import _
+from wraft.web._shell.ui.facts import Banner, Opening
 from wraft.web._shell.ui.messages import button, more_view
-from wraft.web._shell.ui.screen import Banner, Opening
 from wraft.web.app import Saving
 
 Actions = dict[str, Callable[[], object]]
@@ -40,7 +41,7 @@ def bar_view(saving: Saving, menu: h.Child, *controls: h.Child) -> h.Element:
     )
     lamp = h.span(class_=f"lamp {saving.level}", aria_hidden=True)
     line = h.div(menu, h.p(lamp, text, class_="saving"), controls, class_="line")
-    return h.section(line, class_="bar", aria_label="Status", data_part="bar")
+    return h.section(line, class_="bar", aria_label=_("Status"), data_part="bar")
 
 
 def opening_view(
@@ -54,11 +55,12 @@ def opening_view(
         h.p(opening.message, role="status", data_testid="opening"),
         opening.request and h.p(h.b(opening.request), data_testid=name),
         opening.has_new_link
-        and h.p(button("Open the new link", "open-new-link", follow, "primary")),
+        and h.p(button(_("Open the new link"), "open-new-link", follow, "primary")),
         opening.links_to_check and h.p(_why(), class_="buttons"),
-        opening.may_last and h.p(h.a(f"Your {noun}s", href="#overview"), class_="buttons"),
+        opening.may_last
+        and h.p(h.a(_("Your {nouns}", noun=noun), href="#overview"), class_="buttons"),
     )
 
 
 def _why() -> h.Element:
-    return h.a("Why?", href="../check/", target="_blank", data_testid="why")
+    return h.a(_("Why?"), href="../check/", target="_blank", data_testid="why")

@@ -5,6 +5,7 @@ from functools import partial
 from typing import Final
 
 from wraft.web import html as h
+from wraft.web._i18n import _
 from wraft.web._shell.ui.document import Document
 from wraft.web._shell.ui.messages import button, error_text
 
@@ -19,14 +20,14 @@ class Clipboard:
         self._copied = ""
 
     def button(self, name: str, text: str, kind: str, **more: object) -> h.Element:
-        label = "Copied" if text == self._copied else "Copy"
+        label = _("Copied") if text == self._copied else _("Copy")
         return button(label, name, partial(self._copy, text), kind, **more)
 
     async def _copy(self, text: str) -> None:
         try:
             await self._document.window.navigator.clipboard.writeText(text)
         except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
-            message = f"The browser refused to copy: {error_text(error)}."
+            message = _("The browser refused to copy: {error}.", error=error_text(error))
             self._document.messages.show(message, "note")
             return
         self._copied = text

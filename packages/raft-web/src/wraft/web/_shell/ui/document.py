@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 
 from wraft.core import InvalidConfig, RaftError
 from wraft.core.errors import StorageInUse
+from wraft.web._i18n import _
 from wraft.web._shell.page.urls import PageAddress
 from wraft.web._shell.storage.storage_manager import StorageManager
 from wraft.web._shell.ui.errors import ErrorScreen, Update, error_screen
@@ -164,10 +165,12 @@ class Document:
             _log.error("The app's page has an error", exc_info=error)
             self.has_app_failed = True
             self.redraw()
-            self.messages.show(
-                f"A part of this page has an error, and may be incomplete: {error_text(error)}. "
-                "Nothing is lost."
+            message = _(
+                "A part of this page has an error, and may be incomplete: {error}. "
+                "Nothing is lost.",
+                error=error_text(error),
             )
+            self.messages.show(message)
 
     def reveal(self, selector: str, turn: int) -> bool:
         """Scroll to one of the app's visible elements and focus it; return False if there is none.

@@ -6,8 +6,9 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
 from wraft.core import is_keeper
+from wraft.web._i18n import _
 from wraft.web._shell.storage.storage_manager import may_expire
-from wraft.web._shell.ui.screen import Banner, Facts
+from wraft.web._shell.ui.facts import Banner, Facts
 
 if TYPE_CHECKING:
     from wraft.web._shell.model.ownership import Ownership
@@ -16,12 +17,6 @@ if TYPE_CHECKING:
 
 _DISMISSED: Final = "raft-web-expiry/{app}/{name}"
 """`true` once the user has dismissed the notice for this cluster."""
-
-_RISK: Final = "After a week without a visit, this browser may forget this {noun}."
-_MORE: Final = (
-    "Safari does this, as do other browsers on iPhone and iPad. {copies} A page on the Home Screen "
-    "or in the Dock is exempt, but does not inherit this browser's data{rights}."
-)
 
 
 class ExpiryNotice:
@@ -69,25 +64,41 @@ class ExpiryNotice:
         is_owner = facts.is_owner and self._opens_links
         buttons = {}
         if _is_on_server(facts):
-            copies = "The server keeps its copy."
-            advice = "Keep its link to get it back."
+            copies = _("The server keeps its copy.")
+            advice = _("Keep its link to get it back.")
             if is_owner:
-                advice = "Keep your owner link to get it and your rights back."
+                advice = _("Keep your owner link to get it and your rights back.")
         else:
-            copies = "Other devices keep any copies that they have."
-            advice = "Save it as a file, and keep its link."
+            copies = _("Other devices keep any copies that they have.")
+            advice = _("Save it as a file, and keep its link.")
             if is_owner:
-                advice = "Save it as a file, and keep your owner link."
-            buttons["save-expiring"] = "Save as a file"
+                advice = _("Save it as a file, and keep your owner link.")
+            buttons["save-expiring"] = _("Save as a file")
         if is_owner:
-            buttons["keep-owner-link"] = "Owner link…"
+            buttons["keep-owner-link"] = _("Owner link…")
+        risk = _(
+            "After a week without a visit, this browser may forget this {noun}.", noun=facts.noun
+        )
+        browsers = _("Safari does this, as do other browsers on iPhone and iPad.")
         return Banner(
             "expiry-notice",
-            f"{_RISK.format(noun=facts.noun)} {advice}",
-            {**buttons, "dismiss-expiry": "Dismiss"},
+            f"{risk} {advice}",
+            {**buttons, "dismiss-expiry": _("Dismiss")},
             "calm",
-            more=_MORE.format(copies=copies, rights=" or owner rights" if is_owner else ""),
+            more=f"{browsers} {copies} {_exemption(is_owner=is_owner)}",
         )
+
+
+def _exemption(*, is_owner: bool) -> str:
+    if is_owner:
+        return _(
+            "A page on the Home Screen or in the Dock is exempt, but does not inherit this "
+            "browser's data or owner rights."
+        )
+    return _(
+        "A page on the Home Screen or in the Dock is exempt, but does not inherit this "
+        "browser's data."
+    )
 
 
 def _is_on_server(facts: Facts) -> bool:

@@ -10,6 +10,7 @@ from typing import Final, Literal, NamedTuple
 from wraft.core import Refused
 from wraft.web import html as h
 from wraft.web._i18n import N_, _, localize, ngettext
+from wraft.web._i18n.language import current
 
 Kind = Literal["error", "note"]
 
@@ -70,10 +71,8 @@ class Message(NamedTuple):
         """The text, with the count if it is above 1."""
         if self.times == 1:
             return self.text
-        # Translators: {message} is a whole message, which has been shown {n} times.
-        return ngettext(
-            "{message} ({n} time)", "{message} ({n} times)", self.times, message=self.text
-        )
+        # Translators: {text} is a whole message, which has been shown {n} times.
+        return ngettext("{text} ({n} time)", "{text} ({n} times)", self.times, text=self.text)
 
 
 class MessageBar:
@@ -216,3 +215,14 @@ def error_text(error: BaseException) -> str:
     """
     text = localize(str(error)) if isinstance(error, Refused) else str(error)
     return text.strip().rstrip(".") or type(error).__name__
+
+
+def translation_or(english: str, message: str, /, **values: object) -> str:
+    """Translate `message`, or return `english` if it has no translation.
+
+    Servers and lower packages explain their errors precisely, but only in English. Other languages
+    get a sentence about that kind of error instead.
+
+    :param message: marked with `N_`
+    """
+    return _(message, **values) if current().shell.forms("", message) else english

@@ -4,12 +4,13 @@ from collections.abc import Callable
 from functools import partial
 
 from wraft.web import html as h
+from wraft.web._i18n import _
 from wraft.web._shell.model.consent import Request
 from wraft.web._shell.model.presence import Presence
 from wraft.web._shell.ui.bar import Actions, banners_view
 from wraft.web._shell.ui.document import Document
+from wraft.web._shell.ui.facts import Banner
 from wraft.web._shell.ui.messages import button, dialog, line
-from wraft.web._shell.ui.screen import Banner
 
 
 class Requests:
@@ -51,47 +52,69 @@ class Requests:
             banners.append(self._banner(requests[0]))
             actions["answer-request"] = partial(self._open, requests[0])
         content = None if self._opened is None else self._question(self._opened)
-        return banners_view("Requests", banners, actions), dialog("request", content, self._close)
+        return banners_view(_("Requests"), banners, actions), dialog(
+            "request", content, self._close
+        )
 
     def _own_banners(self) -> list[Banner]:
         consent = self._consent
         banners = []
         if self._presence.has_wrong_personal_link:
-            text = f"This personal link is incomplete, or belongs to another {self._noun}."
-            banners.append(_notice("wrong-personal-link", text, "dismiss-personal-link", "OK"))
+            text = _(
+                "This personal link is incomplete, or belongs to another {noun}.", noun=self._noun
+            )
+            banners.append(_notice("wrong-personal-link", text, "dismiss-personal-link", _("OK")))
         if consent.request and not consent.is_entitled(consent.request.person):
             name = self._identity.directory.name_of(consent.request.person)
             if consent.is_declined:
-                text = f"Your request to continue as {name} was declined, or replaced by another."
-                banners.append(_notice("own-request", text, "dismiss-request", "OK"))
+                text = _(
+                    "Your request to continue as {name} was declined, or replaced by another.",
+                    name=name,
+                )
+                banners.append(_notice("own-request", text, "dismiss-request", _("OK")))
             else:
-                text = f"You are {self._identity.profile.name} until you are confirmed as {name}."
-                banners.append(_notice("own-request", text, "show-request", "Show the code"))
+                current = self._identity.profile.name
+                text = _(
+                    "You are {current} until you are confirmed as {name}.",
+                    current=current,
+                    name=name,
+                )
+                banners.append(_notice("own-request", text, "show-request", _("Show the code")))
         return banners
 
     def _banner(self, request: Request) -> Banner:
-        text = f"Another device asks to continue as {self._name(request)}."
-        return _notice("person-request", text, "answer-request", "Answer…")
+        if request.person == self._identity.profile.id:
+            text = _("Another device asks to continue as you.")
+        else:
+            name = self._identity.directory.name_of(request.person)
+            text = _("Another device asks to continue as {name}.", name=name)
+        return _notice("person-request", text, "answer-request", _("Answer…"))
 
-    def _name(self, request: Request) -> str:
-        is_own = request.person == self._identity.profile.id
-        return "you" if is_own else self._identity.directory.name_of(request.person)
+    def _title_and_warning(self, request: Request) -> tuple[str, str]:
+        noun = self._noun
+        if request.person == self._identity.profile.id:
+            return _("Let another device continue as you?"), _(
+                "It could then do anything as you in this {noun}. If it is yours, type the "
+                "code that it shows.",
+                noun=noun,
+            )
+        name = self._identity.directory.name_of(request.person)
+        return _("Let another device continue as {name}?", name=name), _(
+            "It could then do anything as {name} in this {noun}. Ask {name} for the code that "
+            "it shows, and take it from nobody else.",
+            name=name,
+            noun=noun,
+        )
 
     def _question(self, request: Request) -> h.Element:
-        name = self._name(request)
-        is_own = request.person == self._identity.profile.id
-        advice = (
-            "If it is yours, type the code that it shows."
-            if is_own
-            else f"Ask {name} for the code that it shows, and take it from nobody else."
-        )
+        title, warning = self._title_and_warning(request)
         is_sending = self._consent.is_answered(request)
         decline = partial(self._answer, request, approves=False)
-        error = "That is not the code of this request." if self._is_code_wrong else ""
+        error = _("That is not the code of this request.") if self._is_code_wrong else ""
         return h.form(
-            h.h2(f"Let another device continue as {name}?", id="raft-request"),
-            h.p(f"It could then do anything as {name} in this {self._noun}. {advice}"),
-            h.label("Code", for_="raft-code"),
+            h.h2(title, id="raft-request"),
+            h.p(warning),
+            h.label(_("Code"), for_="raft-code"),
             h.input(
                 id="raft-code",
                 name="code",
@@ -101,17 +124,19 @@ class Requests:
                 data_testid="typed-code",
             ),
             line("wrong-code", error, "problem", "alert"),
-            line("answer-state", "Sending your answer…" if is_sending else "", "quiet", "status"),
+            line(
+                "answer-state", _("Sending your answer…") if is_sending else "", "quiet", "status"
+            ),
             h.p(
                 h.button(
-                    "Allow",
+                    _("Allow"),
                     type="submit",
                     class_="primary",
                     disabled=is_sending,
                     data_testid="allow-request",
                 ),
-                button("Decline", "decline-request", decline, "", disabled=is_sending),
-                button("Later", "close-answer", self._close, ""),
+                button(_("Decline"), "decline-request", decline, "", disabled=is_sending),
+                button(_("Later"), "close-answer", self._close, ""),
                 class_="buttons",
             ),
             on_submit=self._allow,
