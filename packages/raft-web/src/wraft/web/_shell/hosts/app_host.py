@@ -37,7 +37,7 @@ from wraft.web._shell.runtime.pyodide_event_loop import install
 from wraft.web._shell.storage.catalogue import delete_cluster, last_bookmark
 from wraft.web._shell.storage.durable_area import DurableArea
 from wraft.web._shell.ui.document import Document
-from wraft.web._shell.ui.errors import STOPPED, error_screen, moved_screen
+from wraft.web._shell.ui.errors import error_screen, moved_screen, stopped_screen
 from wraft.web._shell.ui.overview import Overview
 from wraft.web.app import Page
 
@@ -224,7 +224,7 @@ class AppHost:
             self._messages.clear()
             self._document.show_error(moved_screen(self._settings.noun))
         else:
-            self._document.show_error(STOPPED)
+            self._document.show_error(stopped_screen())
 
     # --- events ---------------------------------------------------------------------------------
 

@@ -32,8 +32,8 @@ if TYPE_CHECKING:
     from wraft.web._shell.model.link_rotation import LinkRotation
     from wraft.web._shell.page.settings import Settings
     from wraft.web._shell.ui.document import Document
+    from wraft.web._shell.ui.facts import Facts
     from wraft.web._shell.ui.new_link import NewLinkDialog
-    from wraft.web._shell.ui.screen import Facts
 
 _IS_NEW: Final = "The link has changed. If you sent the old one, send everybody the new one."
 

@@ -19,7 +19,7 @@ from wraft.web._shell.storage.data_file import BadFile, encode_file
 from wraft.web._shell.ui.bar import Actions, banners_view
 from wraft.web._shell.ui.document import Document
 from wraft.web._shell.ui.messages import Question, button, dialog, error_text
-from wraft.web._shell.ui.screen import set_aside_banner
+from wraft.web._shell.ui.reminders import set_aside_banner
 from wraft.web.app import FullRoom, MissingItems
 
 MAX_LISTED: Final = 5
