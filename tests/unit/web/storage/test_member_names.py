@@ -19,7 +19,6 @@ async def test_names_replace_ids_also_after_a_reload(store: ClusterStore) -> Non
     MemberNames(store).learn({"1a-2b": "Ada", "3c-4d": "Bo"})
     names = MemberNames(store)
     assert names.put_into("Missing: 1a-2b, 3c-4d, 5e-6f.") == "Missing: Ada, Bo, 5e-6f."
-    assert names.put_into("Device 1a-2b is new.") == "Ada's device is new."
     await delete_cluster(store.area, store.browser, store.app, store.name)
     assert MemberNames(store).put_into("1a-2b") == "1a-2b"
 

@@ -12,14 +12,13 @@ from wraft.core import Role
 from wraft.core.unstable import Level, describe_fault_tolerance, term_text
 from wraft.transport.common import Durability
 from wraft.web import html as h
-from wraft.web._i18n import N_, _, ngettext, pgettext
-from wraft.web._i18n.language import current
+from wraft.web._i18n import N_, _, pgettext
 from wraft.web._shell.model.lost_majority import MajorityWatch, needs_new_cluster
 from wraft.web._shell.storage.cluster_store import is_partly_unreadable
 from wraft.web._shell.storage.storage_manager import may_expire
 from wraft.web._shell.ui.bar import Actions
 from wraft.web._shell.ui.members import member_list, removal_question, remove_member
-from wraft.web._shell.ui.messages import Question, button
+from wraft.web._shell.ui.messages import Question, button, translation_or
 from wraft.web._shell.ui.recovery import describe_offer, new_cluster_question
 
 if TYPE_CHECKING:
@@ -306,6 +305,12 @@ _INTRODUCER: Final = {
 }
 """The texts for the states of `wraft.transport.webrtc.IntroducerState`."""
 
+_LEVELS: Final = {
+    Level.SAFE: N_("Members that may fail: {count}"),
+    Level.FRAGILE: N_("No member can be spared."),
+    Level.HALTED: N_("Writes wait."),
+}
+
 _ROLES: Final = {
     Role.FOLLOWER: N_("follower"),
     Role.PRE_CANDIDATE: N_("pre-candidate"),
@@ -353,13 +358,8 @@ def status_rows(status: Status, internals: Internals, transport: BrowserTranspor
 
 
 def _fault_tolerance(status: Status) -> str:
-    """The core's description exists only in English, so other languages get its conclusion."""
-    level, message = describe_fault_tolerance(status)
-    if current().tag.partition("-")[0] in ("", "en"):
-        return message
-    if level is Level.SAFE:
-        return ngettext("{n} member may fail.", "{n} members may fail.", status.fault_tolerance)
-    return _("Writes wait.") if level is Level.HALTED else _("No member can be spared.")
+    level, english = describe_fault_tolerance(status)
+    return translation_or(english, _LEVELS[level], count=status.fault_tolerance)
 
 
 def _introducer_rows(best: str, introducers: Sequence[IntroducerStatus]) -> Iterator[Row]:
