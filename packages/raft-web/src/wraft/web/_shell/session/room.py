@@ -403,8 +403,8 @@ class MemberRoom(BaseRoom):
         return self.presence.people.others
 
     def name_of(self, person: str, default: str = "") -> str:
-        if person == (me := self.me).id:
-            return me.name if me.has_name else default or me.name
+        if person == (me := self.me).id and me.has_name:
+            return me.name
         return self.presence.identity.directory.name_of(person, default)
 
     async def ask_name(self) -> bool:

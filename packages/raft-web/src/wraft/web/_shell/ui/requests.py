@@ -73,7 +73,7 @@ class Requests:
                 )
                 banners.append(_notice("own-request", text, "dismiss-request", _("OK")))
             else:
-                current = self._identity.profile.name
+                current = self._identity.profile.shown_name
                 text = _(
                     "You are {current} until you are confirmed as {name}.",
                     current=current,
