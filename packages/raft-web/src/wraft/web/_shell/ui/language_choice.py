@@ -57,9 +57,7 @@ async def _switch(
     # Checked after the download, during which the user may have changed something.
     elif not can_reload():
         document.messages.show(
-            _(
-                "The language was not changed, because some data is only in this tab, and would be lost."
-            )
+            _("The language was not changed: data that is only in this tab would be lost.")
         )
     elif not document.switch_language(language.tag):
         document.messages.show(
