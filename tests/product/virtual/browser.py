@@ -17,6 +17,7 @@ import pytest
 
 from tests.fakes.indexeddb import FakeIndexedDb, fake_browser
 from tests.fakes.localstorage import FakeArea
+from tests.product import pseudo_language
 from tests.product.versions import Version
 from tests.product.virtual import network
 from tests.product.virtual.processes import CURRENT, Machine, Process
@@ -24,12 +25,21 @@ from tests.product.world import Connectivity, Element
 from wraft.core.errors import StorageInUse
 from wraft.storage import indexeddb, localstorage
 from wraft.storage.localstorage import MemberLock
+from wraft.web._i18n import cldr
 
 _LOAD_TIME = 0.3  # seconds
 _FOOT = ("messages", "old-version", "bar")
+_READ_ATTRIBUTES = ("alt", "aria-label", "placeholder", "title")
 
 
 def _ignore(*_: object, **_options: object) -> None: ...
+
+
+def _read(text: str) -> str:
+    """Return a shown text in English. Every page runs in the pseudo-language."""
+    if words := pseudo_language.untranslated_words(text):
+        CURRENT.get().machine.errors.append(f"{words} untranslated: {pseudo_language.decode(text)}")
+    return pseudo_language.decode(text)
 
 
 _SOME_ROW = Js(
@@ -52,7 +62,7 @@ class _Region:
         def convert(nodes: list[Any]) -> Iterator[Element | str]:
             for node in filter(None, nodes):
                 if isinstance(node, str):
-                    yield node
+                    yield _read(node)
                 elif isinstance(node, list):
                     yield from convert(node)
                 elif not (element := element_of(node)).attributes.get("hidden"):
@@ -61,7 +71,9 @@ class _Region:
         def element_of(node: Any) -> Element:
             if isinstance(node, int):
                 return known[node]
-            element = Element(node["tag"], node["props"], [*convert(node["children"])])
+            props = node["props"]
+            props |= {name: _read(props[name]) for name in _READ_ATTRIBUTES if name in props}
+            element = Element(node["tag"], props, [*convert(node["children"])])
             if element.attributes.get("type") == "file":
                 self.file_input = element
             if "id" in node:
@@ -144,7 +156,6 @@ class _Page(AppProcess):
     Array = Js(of=str)
     Blob = Js(new=lambda text, _: text)
     URL = Js(createObjectURL=str, revokeObjectURL=None)
-    Date = Js(new=lambda *_: Js(toLocaleString=lambda *_: "some day"))
     setTimeout = _ignore
 
     def __init__(self, device: VirtualDevice, address: str, before: _Page | None = None) -> None:
@@ -195,7 +206,8 @@ class _Page(AppProcess):
         self.location.reload()
         return "checking"
 
-    def _show_error(self, message: str, *_: str) -> None:
+    def _show_error(self, *texts: str) -> None:
+        message, *_ = map(_read, texts)
         self.screen = "error"
         retry = {"click": lambda *_: self.location.reload()}
         self.regions["error"].children[:] = (
@@ -420,4 +432,6 @@ def install() -> None:
     patch(localstorage, "local_area", lambda: _page().device.area)
     patch(localstorage, "lock_member", _lock_member)
     patch(indexeddb, "this_browser", lambda: fake_browser(_page().device.databases))
+    patch(cldr, "instant", lambda *_: pseudo_language.encode("some day"))
+    patch(cldr, "enumeration", lambda _tag, texts, _options: ", ".join(texts))
     importlib.import_module("wraft.web._shell.hosts.app_host")

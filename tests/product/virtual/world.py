@@ -8,6 +8,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
+from tests.product import pseudo_language
 from tests.product.bot import Bot
 from tests.product.plans import APPS, Plan
 from tests.product.versions import FIRST, Version, versions_of
@@ -23,12 +24,15 @@ from tools.harness.repository import ROOT
 from wraft.core import RaftError, Viewer
 from wraft.transport.common import CombinedTransport, ViewKey
 from wraft.transport.keeper import follow
+from wraft.web._i18n.language import use
+from wraft.web._tools.builder.project import read_app
 
 browser.install()
 _SETTINGS: dict[str, dict[str, Any]] = {
     app: tomllib.loads((ROOT / "apps" / app / "pyproject.toml").read_text())["tool"]["wraft"]
     for app in APPS
 }
+_LANGUAGES = {app: pseudo_language.language_of(read_app(ROOT / "apps" / app)) for app in APPS}
 # Import all this once, instead of in each plan.
 importlib.import_module("anyio._backends._asyncio")
 importlib.import_module("segno")
@@ -48,6 +52,7 @@ class _Console(logging.Handler):
 class VirtualWorld:
     def __init__(self, plan: Plan, keeper: Path) -> None:
         RANDOM.seed(plan.seed)
+        use(_LANGUAGES[plan.app])
         logging.basicConfig(handlers=[_Console()], force=True)
         self.errors = CURRENT.get().machine.errors
         self.server = VirtualServer(keeper)
