@@ -24,6 +24,7 @@ from wraft.web import html as h
 from wraft.web._i18n import N_, _, ngettext
 from wraft.web._shell.page.urls import introducer_urls, other_links, own_link, owner_link
 from wraft.web._shell.ui.clipboard import Clipboard
+from wraft.web._shell.ui.connection import keeper_error_text
 from wraft.web._shell.ui.messages import KIND_NAMES, button, dialog, error_text, line, more_view
 from wraft.web._shell.ui.saving import CHANGING_KIND
 
@@ -180,7 +181,9 @@ class Invitation:
             self._rotation.notes.is_new and line("link-is-new", _(_IS_NEW), "together", "status"),
             is_cut_off and line("cut-off", error, "problem", "status"),
             not is_stored and state,
-            handover is not None and not status.keepers and more_view(_storing_error(handover)),
+            handover is not None
+            and not status.keepers
+            and more_view(_storing_error(handover, facts.noun)),
             h.div(ways, hidden=not is_ready),
             not facts.is_changing_kind and options,
             h.p(button(_("Done"), "close-invite", self.close, ""), class_="buttons"),
@@ -453,13 +456,14 @@ def _progress(handover: KeeperHandover, status: Status, noun: str) -> str:
     )
 
 
-def _storing_error(handover: KeeperHandover) -> str:
+def _storing_error(handover: KeeperHandover, noun: str) -> str:
     failure = (
         _("The last attempt failed: {error}.", error=error_text(handover.error))
         if handover.error
         else ""
     )
-    return next((keeper.error for keeper in handover.transport.keepers if keeper.error), failure)
+    errors = (keeper_error_text(keeper, noun) for keeper in handover.transport.keepers)
+    return next(filter(None, errors), failure)
 
 
 def keep_command(

@@ -257,7 +257,9 @@ class Menu:
 
     def _ask_to_force(self) -> None:
         """Ask whether to force a new cluster with this device's data."""
-        self._ask(new_cluster_question(self._node.status()), self._force_new_cluster)
+        self._ask(
+            new_cluster_question(self._node.status(), self._with_names), self._force_new_cluster
+        )
 
     def _force_new_cluster(self) -> None:
         status = self._node.status()
