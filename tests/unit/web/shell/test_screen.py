@@ -81,7 +81,12 @@ def test_the_user_learns_which_step_fails(
 
 
 @pytest.mark.parametrize(
-    "others", [{"searched": 4}, {"connection_error": UNREACHABLE}, {"peers": ["connecting"]}]
+    "others",
+    [
+        {"searched": 4},
+        {"connection_error": UNREACHABLE, "has_silent_peer": True},
+        {"peers": ["connecting"]},
+    ],
 )
 @pytest.mark.parametrize("has_keepers", [False, True])
 def test_somebody_who_waits_reads_what_to_ask_of_the_sender(
@@ -171,7 +176,7 @@ def test_a_quota_that_is_almost_used_up_is_a_warning(usage: int, quota: int, war
         {"is_outdated": True},
         {"has_left_behind": True, "has_old_version": True},
         {"may_recover": True, "has_keepers": True},
-        {"connection_error": UNREACHABLE},
+        {"connection_error": UNREACHABLE, "has_silent_peer": True},
         {"keeper_error": "A server can say anything. " * 10},
     ],
 )

@@ -176,7 +176,7 @@ class ViewerSession:
             document.freeze()
             document.show_error(self._explain(error))
         elif self._has_something_to_show() and document.screen == "opening":
-            document.show_app(self._page, cast(_("FullRoom[Any]"), self._room))
+            document.show_app(self._page, cast("FullRoom[Any]", self._room))
             document.show("bar", self._bar)
 
     def _bar(self) -> h.Child:

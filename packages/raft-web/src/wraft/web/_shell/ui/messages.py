@@ -203,11 +203,6 @@ class ConfirmDialog:
         return dialog("question", content, cancel)
 
 
-def count_text(number: int, noun: str) -> str:
-    """Return "1 list" or "2 lists"."""
-    return f"{number} {noun}{'' if number == 1 else 's'}"
-
-
 def error_text(error: BaseException) -> str:
     """The error's message without a full stop at the end, or its class if it has no message.
 
