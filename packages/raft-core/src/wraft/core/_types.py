@@ -200,11 +200,16 @@ def generation_of(term: Term) -> int:
     return term >> GENERATION_BITS
 
 
-def term_text(term: Term) -> str:
-    """Format a term for display, without its random part: "7", or "kept-3 of generation 1"."""
+def term_text(
+    term: Term, kept: str = "kept-{number}", recovered: str = "{term} of generation {generation}"
+) -> str:
+    """Format a term for display, without its random part: "7", or "kept-3 of generation 1".
+
+    A page passes the translations of the two templates.
+    """
     generation, number = divmod(term, 2**GENERATION_BITS)
-    text = f"kept-{number >> RANDOM_BITS}" if number >> RANDOM_BITS else str(number)
-    return f"{text} of generation {generation}" if generation else text
+    text = kept.format(number=number >> RANDOM_BITS) if number >> RANDOM_BITS else str(number)
+    return recovered.format(term=text, generation=generation) if generation else text
 
 
 def format_bytes(count: int) -> str:

@@ -40,7 +40,7 @@ class CannotJoin(Exception):
 
 
 class Person(NamedTuple):
-    """A person who currently has the page open."""
+    """A person who currently has the page open. A generated name is in the page's language."""
 
     id: str  # `Context.sender` of their commands, the same on all of their devices
     name: str  # chosen by the person: one line of at most 24 characters, which need not be unique
@@ -169,8 +169,6 @@ class Room(Protocol[T_co]):
         If an app uses this or `name_of`, a new device asks "Who are you?" and offers the names
         that people have chosen. `id` changes once that person or an owner has consented, which can
         be much later. Earlier and pending changes keep their sender.
-
-        A generated `name` is not translated, so that a command can store it. `name_of` shows it.
         """
 
     @property
@@ -194,8 +192,6 @@ class Room(Protocol[T_co]):
 
     def name_of(self, person: str, default: str = "") -> str:
         """Return a person's name by id, even if they are absent. A bot is called "Somebody".
-
-        A generated name is in the page's language, as in `people`.
 
         :param default: replaces a name that the person has not chosen
         """

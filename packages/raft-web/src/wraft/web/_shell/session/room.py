@@ -27,6 +27,7 @@ from wraft.core import (
 from wraft.core.errors import QuotaExceeded
 from wraft.core.unstable import Codec, Guess, require_proposable
 from wraft.web._shell.model.presence import MARK, Presence
+from wraft.web._shell.names import translated_name
 from wraft.web._shell.page.urls import format_fragment, parse_fragment
 from wraft.web._shell.ui.errors import failed_write, obsolete_change, refusal_text, refused_change
 from wraft.web._shell.ui.people import PeopleBar
@@ -391,7 +392,8 @@ class MemberRoom(BaseRoom):
     @property
     def me(self) -> Person:
         self.presence.app_asks_who = True
-        return self.presence.people.me
+        me = self.presence.people.me
+        return me if me.has_name else me._replace(name=translated_name(me.name))
 
     @property
     def is_owner(self) -> bool:

@@ -345,6 +345,12 @@ Row = tuple[str, str, object]
 """A `data-testid`, a label and a value."""
 
 
+def _term(term: int) -> str:
+    # Translators: A Raft term of a cluster that a server stores, such as "kept-3".
+    kept = _("kept-{number}")
+    return term_text(term, kept, _("{term} of generation {generation}"))
+
+
 def status_rows(status: Status, internals: Internals, transport: BrowserTransport) -> Iterator[Row]:
     """Yield the details for developers."""
     nobody = pgettext("no member", "none")
@@ -352,10 +358,10 @@ def status_rows(status: Status, internals: Internals, transport: BrowserTranspor
     yield "node-id", _("This member"), status.node_id
     yield "role", pgettext("Raft", "Role"), _(_ROLES[status.role])
     yield "leader", _("Leader"), status.leader or nobody
-    yield "term", pgettext("Raft", "Term"), term_text(status.term)
+    yield "term", pgettext("Raft", "Term"), _term(status.term)
     yield "voted-for", _("Voted for"), status.voted_for or nobody
     yield "last-log-index", _("Last log entry"), status.log.last_index
-    yield "last-log-term", _("Term of that entry"), term_text(status.log.last_term)
+    yield "last-log-term", _("Term of that entry"), _term(status.log.last_term)
     yield "durable-index", _("Stored up to"), status.log.durable_index
     yield "commit-index", _("Committed up to"), status.commit_index
     yield "applied-index", _("Applied up to"), status.applied_index
