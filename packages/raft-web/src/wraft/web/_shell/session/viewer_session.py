@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from wraft.transport.common import ViewKey
     from wraft.transport.keeper import Platform, Token
     from wraft.web._shell.ui.document import Document
-    from wraft.web.app import Page
+    from wraft.web.app import FullRoom, Page
 
 _log = logging.getLogger("wraft.web")
 
