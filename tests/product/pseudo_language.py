@@ -25,14 +25,11 @@ _DECODE = str.maketrans(
 )
 
 _NOT_LANGUAGE = re.compile(
-    "|".join(
-        (
-            r"item\d+x*|\b[A-Z]\b|\bbot\w*",  # what people type, and their names
-            r"\w+://\S+|example\.org|saved\.json|\bApp\b|TodoMVC",  # addresses and names
-            r"\b[0-9a-f]{4,}\b",  # ids
-            r"The library refuses|\bbloat\b|\bmeddle\b",  # what the simulated author adds
-        )
-    )
+    r"item\d+x*|\b[A-Z]\b|\bbot\w*"  # what people type, and their names
+    r"|\w+://\S+|example\.org|saved\.json|\bApp\b"  # addresses and titles
+    r"|TodoMVC|todomvc-app-css|Sindre Sorhus|CC BY"  # the credits of todo
+    r"|\b[0-9a-f]{4,}\b"  # ids
+    r"|The library refuses|\bbloat\b|\bmeddle\b"  # what the simulated author adds
 )
 
 

@@ -58,6 +58,7 @@ class VirtualWorld:
         self.server = VirtualServer(keeper)
         site = {"keepers": ["/keeper/v1"], "durability": plan.durability}
         self._settings = _SETTINGS[plan.app] | site
+        self._settings["title"] = pseudo_language.encode(self._settings["title"])
         self._deployed = versions_of(plan.app)[FIRST]
         self._bots: list[tuple[browser.AppProcess, asyncio.Task[None]]] = []
 

@@ -9,7 +9,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from wraft.core import Role
-from wraft.core.unstable import Level, describe_fault_tolerance, term_text
+from wraft.core.unstable import Level, describe_fault_tolerance
 from wraft.transport.common import Durability
 from wraft.web import html as h
 from wraft.web._i18n import N_, _, pgettext
@@ -20,7 +20,7 @@ from wraft.web._shell.ui.bar import Actions
 from wraft.web._shell.ui.language_choice import language_choice
 from wraft.web._shell.ui.members import member_list, removal_question, remove_member
 from wraft.web._shell.ui.messages import Question, button, translation_or
-from wraft.web._shell.ui.recovery import describe_offer, new_cluster_question
+from wraft.web._shell.ui.recovery import describe_offer, new_cluster_question, shown_term
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status
@@ -345,12 +345,6 @@ Row = tuple[str, str, object]
 """A `data-testid`, a label and a value."""
 
 
-def _term(term: int) -> str:
-    # Translators: A Raft term of a cluster that a server stores, such as "kept-3".
-    kept = _("kept-{number}")
-    return term_text(term, kept, _("{term} of generation {generation}"))
-
-
 def status_rows(status: Status, internals: Internals, transport: BrowserTransport) -> Iterator[Row]:
     """Yield the details for developers."""
     nobody = pgettext("no member", "none")
@@ -358,10 +352,10 @@ def status_rows(status: Status, internals: Internals, transport: BrowserTranspor
     yield "node-id", _("This member"), status.node_id
     yield "role", pgettext("Raft", "Role"), _(_ROLES[status.role])
     yield "leader", _("Leader"), status.leader or nobody
-    yield "term", pgettext("Raft", "Term"), _term(status.term)
+    yield "term", pgettext("Raft", "Term"), shown_term(status.term)
     yield "voted-for", _("Voted for"), status.voted_for or nobody
     yield "last-log-index", _("Last log entry"), status.log.last_index
-    yield "last-log-term", _("Term of that entry"), _term(status.log.last_term)
+    yield "last-log-term", _("Term of that entry"), shown_term(status.log.last_term)
     yield "durable-index", _("Stored up to"), status.log.durable_index
     yield "commit-index", _("Committed up to"), status.commit_index
     yield "applied-index", _("Applied up to"), status.applied_index

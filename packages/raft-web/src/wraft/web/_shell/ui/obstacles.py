@@ -230,9 +230,16 @@ def _reason(error_type: str | None, error: str) -> str:
 def _mismatch_details(status: Status) -> str:
     if (mismatch := status.comparison.mismatch) is None:
         return ""
-    return _(
-        "For the app's developer: the states came to differ at {entries}. The devices may "
-        "have different libraries or time zones, or a release was amended. If not, look "
-        "for a command that is not deterministic.",
-        entries=mismatch.entries,
+    first, last = mismatch.first_index, mismatch.last_index
+    if first == last:
+        place = N_("For the app's developer: the states came to differ at entry {last}.")
+    else:
+        place = N_(
+            "For the app's developer: the states came to differ at one of the entries {first} to "
+            "{last}."
+        )
+    causes = _(
+        "The devices may have different libraries or time zones, or a release was amended. If "
+        "not, look for a command that is not deterministic."
     )
+    return f"{_(place, first=first, last=last)} {causes}"

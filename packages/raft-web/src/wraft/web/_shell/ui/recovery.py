@@ -17,6 +17,13 @@ if TYPE_CHECKING:
     from wraft.core import Status
 
 
+def shown_term(term: int) -> str:
+    """Write a Raft term as the logs do, but in the page's language."""
+    # Translators: A Raft term of a cluster that a server stores, such as "kept-3".
+    kept = _("kept-{number}")
+    return term_text(term, kept, _("{term} of generation {generation}"))
+
+
 def describe_offer(status: Status, with_names: Callable[[str], str]) -> h.Child:
     """Say why nothing is saved, how to avoid a new cluster, and which device has the newest data.
 
@@ -240,7 +247,7 @@ def _facts(status: Status, node_id: str) -> str:
         message = N_("changes up to number {last} (term {term}), all surely saved")
     else:
         message = N_("changes up to number {last} (term {term}), surely saved up to {commit}")
-    facts = [_(message, last=last, term=term_text(term), commit=commit)]
+    facts = [_(message, last=last, term=shown_term(term), commit=commit)]
     if recovering:
         # Translators: A device may have lost more changes.
         facts.append(_("may have lost more"))
