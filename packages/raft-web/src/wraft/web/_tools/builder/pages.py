@@ -53,14 +53,10 @@ DEMO_APPS = {"todo": "demo-todo", "bench": "demo-bench"}
 """The name of each app in the demo's windows. Browsers store data under an app's name, so these
 windows cannot open the visitor's own lists."""
 
+_COMMON = ("guard.js", "login.mjs", "requirements.mjs")
 _SCRIPTS = {
-    "page.html": (
-        *("boot.mjs", "keep_site.mjs", "last_view.js", "login.mjs", "requirements.mjs", "room.mjs"),
-        "guard.js",
-    ),
-    "check.html": (
-        *("check.mjs", "connection_steps.mjs", "login.mjs", "requirements.mjs", "guard.js"),
-    ),
+    "page.html": (*_COMMON, "boot.mjs", "keep_site.mjs", "last_view.js"),
+    "check.html": (*_COMMON, "check.mjs", "connection_steps.mjs"),
     "front.html": (),
 }
 """The scripts whose messages each page can show."""
