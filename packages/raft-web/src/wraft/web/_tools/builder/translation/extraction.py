@@ -48,13 +48,11 @@ def shell_messages() -> Catalog:
     own = [path for path in _with_messages(WEB) if not path.is_relative_to(WEB / "_tools")]
     sources = [Source(path, path.relative_to(WEB).as_posix()) for path in own]
     sources += [Source(p, p.relative_to(core.parent).as_posix()) for p in _with_messages(core)]
-    page = _PageParser()
-    page.feed((WEB / "_static/page.html").read_text(encoding="utf-8"))
-    scripts = sorted(path for path in (WEB / "_static").iterdir() if path.suffix in {".js", ".mjs"})
+    static = sorted((WEB / "_static").iterdir())
     return _template(
         _noun_messages(DEFAULT_NOUN),
-        page.messages,
-        *map(_script_messages, scripts),
+        *(_PageParser(path).messages for path in static if path.suffix == ".html"),
+        *(_script_messages(path) for path in static if path.suffix in {".js", ".mjs"}),
         _python_messages(sources),
     )
 
@@ -165,10 +163,12 @@ def _script_messages(path: Path) -> Iterator[Message]:
 class _PageParser(HTMLParser):
     """Collects the text of each element that has the attribute `data-i18n`."""
 
-    def __init__(self) -> None:
+    def __init__(self, path: Path) -> None:
         super().__init__()
         self.messages: list[Message] = []
+        self._name = f"_static/{path.name}"
         self._is_marked = False
+        self.feed(path.read_text(encoding="utf-8"))
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:  # noqa: ARG002
         self._is_marked = "data-i18n" in dict(attrs)
@@ -178,5 +178,5 @@ class _PageParser(HTMLParser):
 
     def handle_data(self, data: str) -> None:
         if self._is_marked:
-            location = ("_static/page.html", self.getpos()[0])
+            location = (self._name, self.getpos()[0])
             self.messages.append(Message(data.strip(), locations=[location]))
