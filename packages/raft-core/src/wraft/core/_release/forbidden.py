@@ -38,6 +38,11 @@ _PAGE: Final = (
     f"{_NEVER} exists only in a page. Move that code to the view, so that the State uses neither "
     "wraft.web nor js"
 )
+TRANSLATION: Final = (
+    "{state} uses {name}, but members with different languages must compute the same result. Write "
+    'the text as it is, as in `raise Refused(f"{{label}} is taken.")`: each device translates it '
+    "when it is shown. See docs/how_to/languages.md#refusals"
+)
 _PICKLE: Final = (
     f"{_NEVER} finds classes by name and would mix those of different releases. Encode the data "
     "with msgspec or json instead"
@@ -97,6 +102,7 @@ _MESSAGES: Final = {
     **dict.fromkeys(_RANDOMS, RANDOM),
     **dict.fromkeys(_EFFECTS, EFFECT),
     **dict.fromkeys(("wraft.web", "js", "pyodide", "pyscript"), _PAGE),
+    "wraft.web.i18n": TRANSLATION,
     **dict.fromkeys(("pickle", "cloudpickle", "dill"), _PICKLE),
     **dict.fromkeys(("importlib", "pkgutil", "sys.modules", "inspect.getdoc"), INTROSPECTION),
     **dict.fromkeys(

@@ -15,6 +15,7 @@ from wraft.core._commands import Problem, invalid_state, state_problems
 from wraft.core._release.catalog import releases_of
 from wraft.core._release.effects import find_effects
 from wraft.core._release.fingerprint import Code, module_of
+from wraft.core._release.forbidden import TRANSLATION
 from wraft.core._release.live_globals import DIFFERS, differing_global
 from wraft.core._release.mutations import find_changed_globals, find_modifying_queries
 from wraft.core._release.names import Names
@@ -92,9 +93,11 @@ def _start_problems(kind: type, names: Names, *, is_draft: bool) -> Iterator[Pro
     name, has_snapshot = kind.__name__, issubclass(kind, SnapshotState)
     yield from _located(kind, find_effects(names, name))
     yield from _located(kind, find_modifying_queries(names, name, has_snapshot=has_snapshot))
-    if is_draft:
+    uses = find_uses(names, functions_may_read=has_snapshot)
+    if is_draft:  # Its windows can have different languages, but they run the same code.
+        yield from _located(kind, (use for use in uses if use.message == TRANSLATION))
         return
-    yield from _located(kind, find_uses(names, functions_may_read=has_snapshot))
+    yield from _located(kind, uses)
     try:
         inspect.signature(kind).bind()
     except TypeError as error:
