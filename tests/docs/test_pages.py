@@ -34,6 +34,11 @@ def test_the_readme(tmp_path: Path) -> None:
     assert "B: Ann" in ben.text
 
 
+def test_languages(tmp_path: Path) -> None:
+    text = (DOCS / "how_to/languages.md").read_text()
+    follow(text.partition("\n## Messages")[0], tmp_path)
+
+
 def test_three_servers(tmp_path: Path) -> None:
     follow(THREE_SERVERS, tmp_path, {":740": f":{free_tens()}"})
 

@@ -18,11 +18,13 @@ from __future__ import annotations
 import asyncio
 import inspect
 from collections.abc import Awaitable, Callable, Iterable, Iterator
+from contextlib import contextmanager
 from copy import deepcopy
 from dataclasses import dataclass
 from functools import partial
 from itertools import islice
 from math import ceil
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, Generic, NoReturn, TypeVar, cast
 from urllib.parse import quote
 
@@ -30,6 +32,7 @@ from wraft.core import RaftError, Refused
 from wraft.core.host import Contents
 from wraft.core.unstable import Guess
 from wraft.testing import Replica
+from wraft.web._i18n import language, localize
 from wraft.web._shell.page.urls import format_fragment
 from wraft.web._shell.ui.saving import CONNECTING
 from wraft.web._view.optimistic import OptimisticState, copy_contents
@@ -49,6 +52,27 @@ _LINK: Final = "#key"
 _UNESCAPED: Final = "!#$%&'()*+,/:;=?@[\\]^{|}"  # by a browser, in a fragment
 _FIELDS: Final = frozenset({"input", "select", "textarea"})
 _INLINE: Final = frozenset({"a", "abbr", "b", "code", "em", "i", "mark", "s", "span", "strong"})
+
+
+@contextmanager
+def in_language(tag: str, app: str | Path = ".") -> Iterator[None]:
+    """Show all windows in one of the app's languages, such as "de", until the block ends.
+
+    :param app: the folder with its `pyproject.toml`
+    :raises LookupError: the app does not declare this language
+    """
+    from wraft.web._tools.builder import languages, project  # noqa: PLC0415  (it needs an extra)
+
+    found = languages.languages_of(project.read_app(Path(app).resolve()), print)
+    declared = {entry.tag: entry for entry in found}
+    if tag not in declared:
+        raise LookupError(f"The app does not have the language {tag!r}. It has {list(declared)}")
+    previous = language.current()
+    language.use(declared[tag])
+    try:
+        yield
+    finally:
+        language.use(previous)
 
 
 class Visit(Generic[T]):
@@ -493,7 +517,7 @@ class _Room:
             propose = self._visit.replica.propose
             return _Answer(propose(change.command, sender=self.me.id, is_owner=self.is_owner))
         except Refused as refusal:
-            self._window.refusals.append(str(refusal))
+            self._window.refusals.append(localize(str(refusal)))
             change.error = refusal
             return _Answer(error=refusal)
         finally:
