@@ -169,6 +169,8 @@ class Room(Protocol[T_co]):
         If an app uses this or `name_of`, a new device asks "Who are you?" and offers the names
         that people have chosen. `id` changes once that person or an owner has consented, which can
         be much later. Earlier and pending changes keep their sender.
+
+        A generated `name` is not translated, so that a command can store it. `name_of` shows it.
         """
 
     @property
@@ -193,6 +195,8 @@ class Room(Protocol[T_co]):
     def name_of(self, person: str, default: str = "") -> str:
         """Return a person's name by id, even if they are absent. A bot is called "Somebody".
 
+        A generated name is in the page's language, as in `people`.
+
         :param default: replaces a name that the person has not chosen
         """
 
@@ -202,8 +206,11 @@ class Room(Protocol[T_co]):
         :returns: `me.has_name`, which is False if they cancel
         """
 
-    def confirm(self, question: str, yes: str = "OK") -> Awaitable[bool]:
-        """Ask before a destructive action, and return whether the user chose the red `yes`."""
+    def confirm(self, question: str, yes: str = "") -> Awaitable[bool]:
+        """Ask before a destructive action, and return whether the user chose the red `yes`.
+
+        :param yes: the label of that button; by default "OK", in the page's language
+        """
 
     @property
     def saving(self) -> Saving:
@@ -271,7 +278,7 @@ class FullRoom(Room[T_co], Protocol[T_co]):
         """Like `propose`, but the caller shows a refusal, unless the page was reloaded since."""
 
     def show_refusal(self, message: str) -> None:
-        """Tell the user why a command was refused."""
+        """Tell the user why a command was refused. `message` is translated like a `Refused`."""
 
     def cancel_refresh(self) -> None:
         """Cancel the scheduled call of `Page.refresh`, because the page is already redrawing."""

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 
 from wraft.core import InvalidConfig, RaftError
 from wraft.core.errors import StorageInUse
-from wraft.web._i18n import format_date
+from wraft.web._i18n import _, format_date
 from wraft.web._shell.page.urls import PageAddress
 from wraft.web._shell.storage.data_file import file_name
 from wraft.web._shell.storage.storage_manager import StorageManager
@@ -65,6 +65,8 @@ class Document:
         self.app: Page | None = None
         """The app, while it is shown."""
         self.has_app_failed = False
+        self.has_fragile_changes = False
+        """Whether local storage had no space for a pending change."""
         self._was_active = getattr(getattr(navigator, "userActivation", None), "hasBeenActive", 0)
         self._dom = window.document
         self._screens = screens
@@ -163,10 +165,12 @@ class Document:
             _log.error("The app's page has an error", exc_info=error)
             self.has_app_failed = True
             self.redraw()
-            self.messages.show(
-                f"A part of this page has an error, and may be incomplete: {error_text(error)}. "
-                "Nothing is lost."
+            message = _(
+                "A part of this page has an error, and may be incomplete: {error}. "
+                "Nothing is lost.",
+                error=error_text(error),
             )
+            self.messages.show(message)
 
     def reveal(self, selector: str, turn: int) -> bool:
         """Scroll to one of the app's visible elements and focus it; return False if there is none.
@@ -255,6 +259,14 @@ class Document:
         """
         if self._screens is not None and not self.is_offline():
             self._screens.checkLogin()
+
+    async def fetch_language(self, tag: str) -> bool:
+        """Download one of the app's languages unless the browser has it. False if that fails."""
+        return bool(await self._screens.fetchLanguage(tag))
+
+    def switch_language(self, tag: str) -> bool:
+        """Reload the page in another language. False if the choice cannot be stored."""
+        return bool(self._screens.switchLanguage(tag))
 
     def js_object(self, **fields: str) -> Any:
         """Make a JavaScript object."""

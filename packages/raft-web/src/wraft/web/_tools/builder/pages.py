@@ -53,14 +53,10 @@ DEMO_APPS = {"todo": "demo-todo", "bench": "demo-bench"}
 """The name of each app in the demo's windows. Browsers store data under an app's name, so these
 windows cannot open the visitor's own lists."""
 
+_COMMON = ("guard.js", "login.mjs", "requirements.mjs")
 _SCRIPTS = {
-    "page.html": (
-        *("boot.mjs", "keep_site.mjs", "last_view.js", "login.mjs", "requirements.mjs", "room.mjs"),
-        "guard.js",
-    ),
-    "check.html": (
-        *("check.mjs", "connection_steps.mjs", "login.mjs", "requirements.mjs", "guard.js"),
-    ),
+    "page.html": (*_COMMON, "boot.mjs", "keep_site.mjs", "last_view.js"),
+    "check.html": (*_COMMON, "check.mjs", "connection_steps.mjs"),
     "front.html": (),
 }
 """The scripts whose messages each page can show."""
@@ -223,7 +219,7 @@ def demo_page(apps: Sequence[App], static: str) -> str:
 
 def _command_sources(todo: App) -> Iterator[str]:
     """Yield a hidden element with the source of each command of the todo app."""
-    source = (todo.folder / "src/todo/state.py").read_text(encoding="utf-8")
+    source = (todo.folder / "src/todo/state.py").read_text(encoding="utf-8-sig")
     lines = source.splitlines()
     for node in ast.walk(ast.parse(source)):
         if isinstance(node, ast.FunctionDef) and "command" in map(ast.unparse, node.decorator_list):
@@ -329,7 +325,7 @@ def _fill_page(
             {"tag": language.tag, "direction": language.direction, **(more or {})}
             for language, more in zip_longest(wording.languages, details)
         ]
-        messages = wording.messages_of([static_part(name) for name in _SCRIPTS[template]])
+        messages = wording.messages_of(_SCRIPTS[template])
         content = _script({"languages": languages, "messages": messages}, is_ascii=False)
         table = f'<script type="application/json" id="raft-languages">{content}</script>\n'
     text = wording.translate(static_part(template).decode())

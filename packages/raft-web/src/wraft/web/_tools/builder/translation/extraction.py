@@ -46,13 +46,15 @@ def shell_messages() -> Catalog:
     """
     core = Path(wraft.core.__file__).parent
     own = [path for path in _with_messages(WEB) if not path.is_relative_to(WEB / "_tools")]
+    own.append(WEB / "_tools/builder/pages.py")  # It writes a part of the front page.
     sources = [Source(path, path.relative_to(WEB).as_posix()) for path in own]
     sources += [Source(p, p.relative_to(core.parent).as_posix()) for p in _with_messages(core)]
-    static = sorted((WEB / "_static").iterdir())
+    pages = [_PageParser(path) for path in sorted((WEB / "_static").glob("*.html"))]
+    scripts = sorted(path for path in (WEB / "_static").iterdir() if path.suffix in {".js", ".mjs"})
     return _template(
         _noun_messages(DEFAULT_NOUN),
-        *(_PageParser(path).messages for path in static if path.suffix == ".html"),
-        *(_script_messages(path) for path in static if path.suffix in {".js", ".mjs"}),
+        *(page.messages for page in pages),
+        *map(_script_messages, scripts),
         _python_messages(sources),
     )
 
@@ -166,8 +168,8 @@ class _PageParser(HTMLParser):
     def __init__(self, path: Path) -> None:
         super().__init__()
         self.messages: list[Message] = []
-        self._name = f"_static/{path.name}"
         self._is_marked = False
+        self._name = f"_static/{path.name}"
         self.feed(path.read_text(encoding="utf-8"))
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:  # noqa: ARG002
