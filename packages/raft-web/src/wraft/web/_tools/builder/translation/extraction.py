@@ -8,11 +8,12 @@ import re
 from collections.abc import Iterable, Iterator
 from functools import cache
 from html.parser import HTMLParser
+from itertools import islice, takewhile
 from pathlib import Path
 from typing import Final
 
 from babel.messages import Catalog, Message
-from babel.messages.extract import extract
+from babel.messages.extract import extract, extract_javascript
 
 import wraft.core
 from wraft.web._i18n.catalogue import NOUN, NOUN_GENDER, NOUN_PLURAL
@@ -27,6 +28,7 @@ WEB: Final = Path(__file__).parents[3]
 
 _TEXT_ARGUMENTS: Final = {"_": 1, "N_": 1, "gettext": 1, "ngettext": 2, "pgettext": 2}
 _MAY_HAVE_MESSAGES: Final = re.compile(rb"\b(?:N?_|[np]?gettext|Refused)[()]|#\s*i18n")
+_SCRIPT_CALL: Final = re.compile(r'\b_\(\s*"')
 _NOUN_COMMENTS: Final = {
     NOUN: "What the data is called, in the singular and without an article.",
     NOUN_PLURAL: "The plural of that word.",
@@ -146,20 +148,26 @@ def _literals(node: ast.expr, source: Source) -> list[str]:
 
 
 def _script_messages(path: Path) -> Iterator[Message]:
-    content = path.read_bytes()
-    if not _MAY_HAVE_MESSAGES.search(content):
-        return
-    found = extract(
-        "javascript",
-        io.BytesIO(content),
-        keywords={"_": None},
-        comment_tags=[COMMENT_TAG],
-        options={"jsx": False, "parse_template_string": True},
-        strip_comment_tags=True,
-    )
-    for line, text, comments, _ in found:
-        location = (f"_static/{path.name}", line)
-        yield Message(text, locations=[location], auto_comments=comments)
+    """Yield the messages that a script passes to `_`.
+
+    Babel starts anew at each call. Otherwise it would miss nested ones, and any that follow a
+    regular expression such as `/[^/]/`, which it misreads.
+    """
+    script = path.read_text(encoding="utf-8")
+    for call in _SCRIPT_CALL.finditer(script):
+        *above, _ = script[: call.start()].split("\n")
+        comments = takewhile(lambda line: line.lstrip().startswith("//"), reversed(above))
+        rest = "\n".join([*reversed(list(comments)), script[call.start() :]])
+        found = extract(
+            extract_javascript,
+            io.BytesIO(rest.encode()),
+            keywords={"_": None},
+            comment_tags=[COMMENT_TAG],
+            strip_comment_tags=True,
+        )
+        for _line, text, notes, _context in islice(found, 1):
+            location = (f"_static/{path.name}", len(above) + 1)
+            yield Message(text, locations=[location], auto_comments=notes)
 
 
 class _PageParser(HTMLParser):
