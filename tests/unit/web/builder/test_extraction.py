@@ -117,7 +117,6 @@ def test_the_shell_has_its_noun_its_pages_and_the_refusals_of_core() -> None:
 
 
 def test_no_message_of_a_script_is_missed() -> None:
-    """Babel skips a message that is among the values of another one."""
     scripts = (path.read_text(encoding="utf-8") for path in (WEB / "_static").glob("*js"))
     texts = {text for script in scripts for text in re.findall(r'\b_\(\s*"([^"\\]+)"[,)]', script)}
     assert texts

@@ -237,7 +237,7 @@ def test_a_file_from_a_windows_editor_works(project: Project) -> None:
         (f'{YOURS}"{{noun:a,f={{x}}}}"', "is malformed"),
         (f'{YOURS}"{{noun:a,b}}"', "is malformed"),
         (f'{ITEMS}msgstr[0] "a"', "line 1: this message needs 2 plural forms"),
-        (f'{ITEMS}msgstr[0] "a"\nmsgstr[1] "b"\nmsgstr[2] "c"', "line 1: .* 2 plural forms"),
+        (f'{ITEMS}msgstr[0] "a"\nmsgstr[1] "b"\nmsgstr[2] "c"', "line 5: .* 2 plural forms"),
         (f'{ITEMS}msgstr "a"', r"line 3: expected msgstr\[0]"),
         (plural_forms("nplurals=INTEGER; plural=EXPRESSION;"), "line 3: Plural-Forms"),
         (plural_forms("nplurals=2; plural=open(n);"), r"usually nplurals=2; plural=\(n != 1\);"),

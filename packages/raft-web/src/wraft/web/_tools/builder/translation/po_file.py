@@ -26,6 +26,7 @@ COUNTS: Final = range(1001)
 _STRING: Final = re.compile(
     r'(?:(msgctxt|msgid|msgid_plural|msgstr(?:\[\d+])?) +)?"(?:[^"\\]|\\.)*"'
 )
+_PLURAL_HEADER: Final = re.compile(r'(msgstr +)?"(.*\\n)?Plural-Forms:', re.IGNORECASE)
 _PLURAL_FORMS: Final = re.compile(r"\s*nplurals\s*=\s*([1-9])\s*;\s*plural\s*=([^;]+);?\s*")
 _UNSAFE_DIVISION: Final = re.compile(r"[/%](?!\s*[1-9])")
 
@@ -77,9 +78,9 @@ class PoFile:
         # Obsolete entries are parsed like the others, because Babel would drop their duplicates.
         # `#|` starts an earlier `msgid`, which other tools add as a hint.
         plain = ["" if re.match(r"#~?\|", s) else s.removeprefix("#~").lstrip() for s in lines]
+        self._read_plural_forms(plain)
         end = self._check_syntax(plain)
         self._last_comments = list(filter(None, plain[end:]))
-        self._read_plural_forms(plain[:end])
         parsed = _Entries([], self.plural_count)
         try:
             PoFileParser(parsed, abort_invalid=True).parse(plain[:end])
@@ -110,6 +111,10 @@ class PoFile:
             if keyword := match[1]:
                 if keyword not in expected:
                     raise self.error(number, f"expected {' or '.join(expected)}, not {keyword}")
+                if keyword == f"msgstr[{self.plural_count}]":
+                    raise self.error(
+                        number, f"{self.tag} has only {self.plural_count} plural forms in this file"
+                    )
                 expected = _successors(keyword)
             end = number
         if "msgctxt" not in expected:
@@ -117,7 +122,7 @@ class PoFile:
         return end
 
     def _read_plural_forms(self, lines: Sequence[str]) -> None:
-        starts = (i for i, line in enumerate(lines) if re.search(r'(?i)("|\\n)Plural-Forms:', line))
+        starts = (i for i, line in enumerate(lines) if _PLURAL_HEADER.match(line))
         if (start := next(starts, None)) is None:
             return
         # Tools wrap a long header, so it ends at `\n`, or else with the entry.
