@@ -16,7 +16,7 @@ from msgspec import Meta, Struct
 from wraft.core import Context, TooLarge, command
 from wraft.web import App, Room
 from wraft.web import html as h
-from wraft.web._view.rendering import InvalidField, typed_fields
+from wraft.web._view.forms import InvalidField, typed_fields
 from wraft.web.testing import Visit, Window
 
 
@@ -54,7 +54,7 @@ def test_a_field_gets_the_type_of_its_parameter(value: object, kind: Any, expect
         ("3,50", Decimal, "a number"),
         ("NaN", Decimal, "a number"),
         ("inf", float, "a number"),
-        (0, Annotated[int, Meta(ge=1)], ">= 1"),
+        (0, Annotated[int, Meta(ge=1)], "1 or more"),
     ],
 )
 def test_a_person_learns_what_to_enter(value: object, kind: object, advice: str) -> None:

@@ -36,11 +36,12 @@ Some keywords have a special meaning:
     A function without arguments, which may be async. See also `with_event`.
 `on_input`, `on_change`
     Receives the field's value: a string, a bool for a checkbox, or a number (None if empty) for a
-    number or range field.
+    number or range field. For a file field, annotate the parameter as `bytes` or `list[bytes]`.
 `on_submit`
     Receives the form's named fields as keyword arguments, converted to the annotated types of its
-    parameters. Checkboxes with a `value` produce a list of the checked values. The form is then
-    reset, but its contents are restored if the handler fails or returns a proposal that is refused.
+    parameters. Typed numbers are read in the page's language, and a file field gives `bytes`.
+    Checkboxes with a `value` produce a list of the checked values. The form is then reset, but its
+    contents are restored if the handler fails or returns a proposal that is refused.
 `on_key`
     A dict that maps a `KeyboardEvent.key`, such as "Enter", to a function without arguments.
     Modifiers come first, in this order: "Control+Alt+Shift+Meta+ArrowUp".
@@ -64,6 +65,7 @@ import msgspec
 
 from wraft.web._i18n.formats import value_text
 from wraft.web._i18n.language import current
+from wraft.web._i18n.numbers import editable_text, is_typed_in
 
 P = ParamSpec("P")
 Text: TypeAlias = str | int | float | Decimal | datetime.date | datetime.time
@@ -255,7 +257,35 @@ def tag(name: str) -> Tag:
     def make(*children: Child, **attributes: object) -> Element:
         return Element(name, children, attributes)
 
-    return make
+    def make_field(*children: Child, **attributes: object) -> Element:
+        field = Element(name, children, attributes)
+        _adapt_to_language(field, children, attributes.get("value"))
+        return field
+
+    return make_field if name in _FIELDS else make
+
+
+def _adapt_to_language(field: Element, children: tuple[Child, ...], value: object) -> None:
+    """Show a field's number in the page's language, and note what a form needs to read it back."""
+    attributes, language = field.attributes, current().tag
+    is_fraction = isinstance(value, (float, Decimal)) and not isinstance(value, Enum)
+    if is_fraction and is_typed_in(field.tag, attributes):
+        attributes["data-number"] = str(value)
+        if language:
+            attributes["value"] = editable_text(value)
+    if not language:
+        return
+    if attributes.get("type") == "number":
+        # Browsers misread such a field: to Chromium in English, 12,50 is 1250 in any page.
+        attributes |= {"type": "text", "data-type": "number"}
+        if re.match(r"\d", str(attributes.get("min"))):  # Some of these keyboards have no minus.
+            attributes.setdefault("inputmode", "decimal")
+    elif field.tag == "option" and len(children) == 1 and _is_localized(children[0]):
+        attributes.setdefault("value", str(children[0]))  # By default it is the option's text.
+
+
+def _is_localized(child: Child) -> bool:
+    return isinstance(child, Text) and not isinstance(child, (str, bool, Enum))
 
 
 a = tag("a")

@@ -66,8 +66,8 @@ def enumeration(tag: str, items: Sequence[str], options: Mapping[str, Any]) -> s
 
 
 def browser_language() -> str:
-    """Return the language of the simulated browser."""
-    return "en"
+    """Return "", as there is no browser whose language could differ from the page's."""
+    return ""
 
 
 @cache

@@ -33,11 +33,17 @@ def number_text(tag: str, value: Number, options: Mapping[str, object]) -> str:
     """See `wraft.web.i18n.format_number`."""
     exact = Decimal(str(value) if isinstance(value, float) else value)
     if not exact.is_finite():
-        return str(value)
+        return str(exact).replace("Infinity", "∞")
     if isinstance(value, Decimal) and options.keys() <= {"useGrouping"}:
         places = min(max(0, -int(exact.as_tuple().exponent)), _MAX_PLACES)
         options = {**options, "minimumFractionDigits": places, "maximumFractionDigits": places}
     return str(backend().number(tag or "en", exact, options))
+
+
+@cache
+def decimal_mark(tag: str) -> str:
+    """Return "." or ",", whichever a language writes between Latin digits."""
+    return "," if "," in number_text(tag, 1.5, {"numberingSystem": "latn"}) else "."
 
 
 def date_text(tag: str, value: Moment | float, options: Mapping[str, object]) -> str:

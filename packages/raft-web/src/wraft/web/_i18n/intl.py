@@ -5,8 +5,9 @@ from __future__ import annotations
 import importlib
 import json
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from decimal import Decimal
-from functools import lru_cache
+from functools import cache, lru_cache
 from typing import Any
 
 
@@ -24,8 +25,17 @@ def enumeration(tag: str, items: Sequence[str], options: Mapping[str, object]) -
 
 
 def browser_language() -> str:
-    """Return the tag of the language that the user prefers."""
-    return str(_js().navigator.language)
+    """Return the tag of the language that the user prefers; "" if it is unknown."""
+    return next(iter(_preferred()), "")
+
+
+@cache
+def _preferred() -> list[str]:
+    tags: list[str] = []
+    for name in _js().navigator.languages:
+        with suppress(Exception):  # Browsers report invalid tags, such as "en-US@posix".
+            tags += _js().Intl.getCanonicalLocales(name)
+    return tags
 
 
 @lru_cache(maxsize=64)  # Creating a formatter takes far longer than using it.
@@ -33,7 +43,7 @@ def _formatter(kind: str, tag: str, options: str) -> Any:
     js = _js()
     # The user's variant of the language, such as de-CH for de. `Intl` skips one that it lacks.
     prefix = f"{tag}-".lower()
-    variants = [name for name in js.navigator.languages if f"{name}-".lower().startswith(prefix)]
+    variants = [name for name in _preferred() if f"{name}-".lower().startswith(prefix)]
     locales = js.Array.of(*variants[:1], tag) if tag else js.Array.of()
     return getattr(js.Intl, kind).new(locales, js.JSON.parse(options))
 

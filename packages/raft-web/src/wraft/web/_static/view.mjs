@@ -3,9 +3,34 @@ import { h, render } from "./preact.mjs";
 
 const isBox = ({ type }) => type === "checkbox" || type === "radio";
 
+// A number field that the browser treats as a text field, so that it cannot misread it.
+const isNumberText = (field) => field.dataset?.type === "number";
+
+const contents = new WeakMap(); // of files, in base64; null if a file cannot be read
+
+const readFile = (file) =>
+  new Promise((resolve) => {
+    const reader = new FileReader();
+    reader.onloadend = () => {
+      const url = /** @type {string | null} */ (reader.result);
+      resolve(contents.set(file, url && (file.size ? url.slice(url.lastIndexOf(",") + 1) : "")));
+    };
+    reader.readAsDataURL(file);
+  });
+
+// wraft.web._view.forms describes the objects.
 function fieldValue(field) {
   if (field.type === "checkbox") return field.checked;
-  if (field.type === "number" || field.type === "range") return field.valueAsNumber; // NaN: null
+  if (field.type === "range") return field.valueAsNumber;
+  if (field.type === "number" || isNumberText(field)) {
+    const { min, max, step, value, dataset } = field;
+    const limits = isNumberText(field) ? { min, max, step } : undefined;
+    return { number: value.toWellFormed?.() ?? value, given: dataset.number, limits };
+  }
+  if (field.type === "file") {
+    const files = [...field.files].map((file) => ({ size: file.size, data: contents.get(file) }));
+    return { files, text: field.value };
+  }
   if (field.type === "select-multiple")
     return [...field.selectedOptions].map((option) => option.value);
   return field.value?.toWellFormed?.() ?? field.value ?? null;
@@ -49,13 +74,18 @@ function fieldsOf(form, submitter) {
       ? field === submitter
       : field.matches("input, select, textarea") && (field.type !== "radio" || field.checked);
   const values = new Map();
+  const namesakes = new Map();
   for (const field of [...form.elements].filter((element) => element.name && counts(element))) {
     if (field.type === "checkbox" && field.hasAttribute("value")) {
       values.set(
         field.name,
         [values.get(field.name) ?? [], field.checked ? field.value : []].flat(),
       );
-    } else values.set(field.name, fieldValue(field));
+    } else {
+      const each = [...(namesakes.get(field.name) ?? []), fieldValue(field)];
+      namesakes.set(field.name, each);
+      values.set(field.name, each.length > 1 ? { each } : each[0]);
+    }
   }
   return Object.fromEntries(values);
 }
@@ -91,7 +121,78 @@ function fill(dom, force) {
   field.unedited = dom[name];
 }
 
-// The possible outcomes of submitting a form.
+// Chromium drops a character that does not fit into a number field, so that 12,50 becomes 1250 and
+// 1.200.000 becomes 1.2. The field becomes a text field first. A page that has a language has no others.
+function keepTypedNumber(event) {
+  const { target: field, data } = event;
+  if (field.type !== "number" || !data) return;
+  const text = data.length > 1 ? data : field.value + data; // Its selection is unknown.
+  if (!/[^\d\s.e+-]/i.test(data) && !(data.includes(".") && /\..*\./.test(text))) return;
+  if (/^\p{L}$/u.test(data)) return;
+  event.preventDefault();
+  Object.assign(field, { type: "text", inputMode: field.inputMode || "decimal", value: text });
+  field.dataset.type = "number";
+  field.setSelectionRange(text.length, text.length);
+  field.dispatchEvent(new Event("input", { bubbles: true }));
+  // The browser reports a change only if the user types more.
+  const change = () =>
+    field.value === text && field.dispatchEvent(new Event("change", { bubbles: true }));
+  field.addEventListener("blur", change, { once: true });
+}
+
+// A field's error blocks its form, so it lasts only until the next edit or attempt.
+const blamed = new Set();
+
+function blame(field, text) {
+  field.setCustomValidity(text);
+  blamed.add(field);
+}
+
+function clearErrors({ type, key, target }) {
+  if (type === "keydown" && key !== "Enter") return;
+  if (type === "click" && !target.closest("button, input")?.form) return;
+  for (const field of blamed) field.setCustomValidity("");
+  blamed.clear();
+}
+
+function describeInvalid(field) {
+  const { type, min, max, minLength, maxLength, title, validity } = field;
+  const error = Object.keys(ValidityState.prototype).find((flag) => validity[flag]);
+  return { error, type, min, max, minLength, maxLength, title };
+}
+
+const reading = new WeakSet(); // the forms whose files are being read
+
+// What Python can do about the "submit" of a form, or the "input" or "change" of a field.
+function feedback(event) {
+  const { target, submitter } = event;
+  const isForm = event.type === "submit";
+  const named = (name) =>
+    isForm ? [...target.elements].filter((element) => element.name === name) : [target];
+  return {
+    reset() {},
+    undo() {},
+    ...(isForm && submission(target)),
+    // Returns false if nobody can edit the field.
+    complain(name, text, place = 0) {
+      const field = named(name)[place] ?? named(name)[0];
+      for (const file of field.files ?? []) contents.delete(file);
+      blame(field, text);
+      return !field.reportValidity();
+    },
+    // The event is then repeated, so it has what was typed meanwhile, and the form is reset as usual.
+    async readFiles(name) {
+      event.stopPropagation();
+      if (isForm) reading.add(target);
+      await Promise.all(named(name).flatMap((field) => [...(field.files ?? [])].map(readFile)));
+      reading.delete(target);
+      if (!isForm) target.dispatchEvent(new Event(event.type, { bubbles: true }));
+      else HTMLFormElement.prototype.requestSubmit.call(target, submitter?.form ? submitter : null);
+    },
+  };
+}
+
+// Resets a form, and restores what it had.
 function submission(form) {
   const parts = [...form.querySelectorAll("input:not([type=file]), textarea, option")].map(
     (dom) => {
@@ -99,6 +200,10 @@ function submission(form) {
       return { dom, name, sent: dom[name], fresh: undefined };
     },
   );
+  const uploads = [...form.querySelectorAll("input[type=file]")].map((dom) => ({
+    dom,
+    files: [...dom.files],
+  }));
   return {
     reset() {
       HTMLFormElement.prototype.reset.call(form);
@@ -108,15 +213,11 @@ function submission(form) {
     undo() {
       const unedited = parts.filter(({ dom, name, fresh }) => dom[name] === fresh);
       for (const { dom, name, sent } of unedited) dom[name] = sent;
-    },
-    // Returns false if nobody can edit the field.
-    complain(name, text) {
-      const field = [...form.elements].find((element) => element.name === name);
-      field.setCustomValidity(text);
-      for (const kind of ["input", "focusout"]) {
-        field.addEventListener(kind, () => field.setCustomValidity(""), { once: true });
+      for (const { dom, files } of uploads.filter((upload) => !upload.dom.files.length)) {
+        const transfer = new DataTransfer();
+        for (const file of files) transfer.items.add(file);
+        dom.files = transfer.files;
       }
-      return !field.reportValidity();
     },
   };
 }
@@ -414,6 +515,7 @@ export function mount(root, onEvent) {
   const focused = new WeakMap(); // the last `autofocus` of each DOM node
   let afterDrawing; // a list while Preact draws
   let typedIn; // the field whose handler runs
+  let isTyping; // whether that handler is for "input"
   let address = location.hash; // at the last drawing
   let composing; // the field in which an input method is open
 
@@ -488,6 +590,11 @@ export function mount(root, onEvent) {
     }
     const given = name === "checked" ? Boolean(value) : String(value);
     const before = fields.get(dom);
+    // The view must not rewrite a number that is being typed: "1.2" may be the start of "1.200".
+    const isEcho = dom === typedIn ? isTyping : before?.isEcho && given === before.given;
+    if (isEcho && isNumberText(dom)) {
+      return void fields.set(dom, { name, given, unedited: dom.value, isEcho });
+    }
     fields.set(dom, { name, given, unedited: before ? before.unedited : dom[name] });
     if (dom !== composing) fill(dom, force || (dom === typedIn && given !== before?.given));
   }
@@ -495,6 +602,16 @@ export function mount(root, onEvent) {
   const watchRows = keepRowsInPlace(root);
   root.addEventListener("compositionstart", ({ target }) => (composing = target));
   root.addEventListener("compositionend", () => (composing = undefined));
+  root.addEventListener("beforeinput", keepTypedNumber);
+  for (const kind of ["input", "click", "keydown"]) root.addEventListener(kind, clearErrors, true);
+  root.addEventListener("invalid", rewordError, true);
+
+  function rewordError(event) {
+    const field = event.target;
+    if (field.validity.customError) return;
+    const reword = (text) => blame(field, text);
+    onEvent(0, "invalid", JSON.stringify(describeInvalid(field)), event, { reword });
+  }
 
   function handle(node, kind, how, event) {
     if (afterDrawing) return; // "blur" or "change" of a field that is being removed or moved
@@ -509,15 +626,17 @@ export function mount(root, onEvent) {
       event.preventDefault();
     } else if (kind === "submit") {
       event.preventDefault();
+      if (reading.has(target)) return;
       value = fieldsOf(currentTarget, event.submitter);
-      form = submission(currentTarget);
+      form = feedback(event);
     } else if (kind === "change" || kind === "input") {
       value = fieldValue(target);
+      form = feedback(event);
       const all = target.type === "radio" ? root.querySelectorAll("input") : [];
       const group = [...all].filter((element) => element.name === target.name);
       if (kind === "change") delivered = [target, ...group];
     }
-    typedIn = target;
+    [typedIn, isTyping] = [target, kind === "input"];
     const failed = onEvent(node.id, kind, JSON.stringify(value), event, form);
     typedIn = undefined;
     // What the user has typed stays, but a rejected choice must not look saved.

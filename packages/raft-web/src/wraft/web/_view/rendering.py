@@ -5,18 +5,17 @@ from __future__ import annotations
 import asyncio
 import importlib
 import inspect
-import re
 import weakref
-from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import suppress
+from collections.abc import Callable, Iterable
 from dataclasses import KW_ONLY, dataclass
-from decimal import Decimal
 from functools import partial
-from types import SimpleNamespace
-from typing import TYPE_CHECKING, Any, Final, Generic, TypeVar, get_type_hints
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 import msgspec
 
+from wraft.web._i18n.language import current
+from wraft.web._view.field_errors import browser_error
+from wraft.web._view.forms import InvalidField, UnreadFiles, changed_value, typed_fields
 from wraft.web.app import PageOptions
 from wraft.web.html import Child, Element, Node, nodes, with_event
 
@@ -61,9 +60,10 @@ def call_handler(element: Element, kind: str, value: Any, event: Any) -> object:
 
     :param value: the field's value, the form's fields or the key
     :param event: the browser's event, or the DOM node for "mount"
-    :raises InvalidField: the person must correct a field of the form
+    :raises InvalidField: the person must correct a field
+    :raises UnreadFiles: the handler takes the bytes of a file that has not been read yet
     """
-    result = _call(element.handlers[kind], kind, value, event)
+    result = _call(element, kind, value, event)
     if hasattr(type(result), "__command__"):
         name = type(result).__name__
         raise TypeError(
@@ -72,20 +72,25 @@ def call_handler(element: Element, kind: str, value: Any, event: Any) -> object:
     return result
 
 
-def _call(handler: Any, kind: str, value: Any, event: Any) -> object:
+def _call(element: Element, kind: str, value: Any, event: Any) -> object:
+    handler = element.handlers[kind]
     if isinstance(handler, with_event):
         return handler.handler(event)
     match kind:
         case "input" | "change":
-            return handler(value)
+            return handler(changed_value(handler, value, is_final=kind == "change"))
         case "submit":
-            return handler(**typed_fields(handler, value))
+            return handler(**typed_fields(handler, value, element))
         case "key":
             return handler[value]()
         case "mount":
             return handler(event)
         case _:
             return handler()
+
+
+def _decode(text: str) -> Any:
+    return msgspec.json.decode(text)  # noqa: TID251  (shallow, from our own script)
 
 
 class _Sent(weakref.ref[Element]):
@@ -219,14 +224,18 @@ class Root:
     def _on_event(self, number: int, kind: str, value: str, event: Any, form: Any = None) -> bool:
         """Call a handler and redraw. Return True on failure.
 
-        :param form: see `submission` in `view.mjs`
+        :param number: the element's id, or 0 if the browser has found a field invalid
+        :param form: see `feedback` in `view.mjs`
         """
+        if not number:
+            if current().tag:
+                form.reword(browser_error(_decode(value)))
+            return False
         element = self._encoder.element(number)
         if element is None:
             return True
         try:
-            given = msgspec.json.decode(value)  # noqa: TID251  (flat, from our own script)
-            result = call_handler(element, kind, given, event)
+            result = call_handler(element, kind, _decode(value), event)
             if inspect.isawaitable(result):
                 task = asyncio.ensure_future(result)
                 self._tasks.add(task)
@@ -235,6 +244,9 @@ class Root:
                 self._refresh()  # after the task has begun
             else:
                 self.draw()  # immediately, so that the next keystroke reaches a newly opened field
+        except UnreadFiles as error:
+            form.readFiles(*error.args)
+            return True
         except InvalidField as error:
             if not form.complain(*error.args):
                 self._report(error)
@@ -252,70 +264,3 @@ class Root:
             if form:
                 form.undo()
         self._refresh()
-
-
-# --- the fields of a form -------------------------------------------------------------------------
-
-
-_ADVICE: Final = {"int": "Enter a whole number.", "float|decimal": "Enter a number, such as 2.5."}
-
-
-class InvalidField(Exception):
-    """A field's value is invalid. The arguments are the field's name and a message for the user."""
-
-
-def typed_fields(handler: Callable[..., object], fields: Mapping[str, object]) -> dict[str, object]:
-    """Convert each field to the annotation of the parameter that has its name.
-
-    :raises InvalidField: the user must correct a field
-    :raises TypeError: a field can never have the annotated type
-    """
-    while isinstance(handler, partial):
-        handler = handler.func
-    function = inspect.unwrap(handler)
-    return {name: _convert(name, value, _hint(function, name)) for name, value in fields.items()}
-
-
-def _hint(function: object, name: str) -> Any:
-    # One at a time: the type of another parameter may be imported only for type checkers.
-    with suppress(AttributeError, KeyError, NameError):
-        holder = SimpleNamespace(__annotations__={name: function.__annotations__[name]})
-        namespace = getattr(function, "__globals__", {})
-        return get_type_hints(holder, namespace, include_extras=True)[name]
-    return Any
-
-
-def _convert(name: str, value: object, kind: Any) -> object:
-    errors = []
-    for reading in _readings(value):
-        try:
-            result = msgspec.convert(reading, kind, strict=False)
-        except msgspec.ValidationError as error:
-            errors.append(str(error))
-            continue
-        if isinstance(result, (float, Decimal)) and not Decimal(result).is_finite():
-            raise InvalidField(name, _ADVICE["float|decimal"])
-        return result
-    message = errors[0]
-    if isinstance(value, (bool, list)) and ", got " in message:
-        raise TypeError(
-            f"The field {name} gives {value!r}, but its handler takes another type: {message}. "
-            "Checkboxes with value= give a list of values, and one without gives a bool"
-        )
-    if value in ("", None):
-        raise InvalidField(name, "Fill in this field.")
-    for kinds, advice in _ADVICE.items():
-        if re.match(rf"Expected `({kinds})\b[^`]*`, got|Invalid ({kinds}) ", message):
-            raise InvalidField(name, advice)
-    raise InvalidField(name, f"{message}.")
-
-
-def _readings(value: object) -> Iterator[object]:
-    """Yield the possible interpretations of a field's value, the most literal first."""
-    yield value
-    if value in ("", None):
-        yield from (None, "")
-    elif type(value) in {int, float}:
-        yield str(value)
-    elif isinstance(value, str) and re.fullmatch(r"([\d-]+T)?\d\d:\d\d", value):
-        yield f"{value}:00"  # Browsers leave out the seconds.
