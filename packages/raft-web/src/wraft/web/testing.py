@@ -17,6 +17,7 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+from base64 import b64encode
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from copy import deepcopy
 from dataclasses import dataclass
@@ -30,10 +31,12 @@ from wraft.core import RaftError, Refused
 from wraft.core.host import Contents
 from wraft.core.unstable import Guess
 from wraft.testing import Replica
+from wraft.web._i18n.numbers import is_typed_in
 from wraft.web._shell.page.urls import format_fragment
 from wraft.web._shell.ui.saving import CONNECTING
+from wraft.web._view.forms import InvalidField
 from wraft.web._view.optimistic import OptimisticState, copy_contents
-from wraft.web._view.rendering import App, InvalidField, call_handler
+from wraft.web._view.rendering import App, call_handler
 from wraft.web.app import Commands, L, Person
 from wraft.web.html import Element, Node, nodes
 
@@ -141,8 +144,11 @@ class Window(Generic[T]):
         elif href.startswith(("/", "#/")):
             raise LookupError(f"{href!r} leaves this room: write room.link({href.lstrip('#')!r})")
 
-    def fill(self, label: str, value: str | float, *, near: str = "") -> None:
-        """Type into a field, or choose an option by its value or its text. Then leave the field."""
+    def fill(self, label: str, value: str | float | bytes | list[bytes], *, near: str = "") -> None:
+        """Type into a field, or choose an option by its value or its text. Then leave the field.
+
+        For a file field, pass the contents of the files.
+        """
         path = self._usable(label, near, fields=True)
         self._enter(path, _chosen(path[0], value) if path[0].tag == "select" else value)
 
@@ -238,13 +244,26 @@ class Window(Generic[T]):
     def _enter(self, path: _Path, content: object) -> None:
         self._typed.pop(_identity(path), None)
         self._typed[_identity(path)] = content  # inserted last, so the latest radio button wins
-        for kind in ("input", "change"):
-            self._fire(path, kind, _value(path[0], content))
+        try:
+            for kind in ("input", "change"):
+                self._fire(path, kind, _value(path[0], content))
+        except InvalidField as error:
+            self.refusals.append(error.args[1])
+            return
         shows_the_view = path[0].attributes.keys() & {"value", "checked"}
         if shows_the_view and any(
             element.handlers.keys() & {"input", "change"} for element in path
         ):
             del self._typed[_identity(path)]
+
+    def _namesakes(self, fields: list[_Path]) -> dict[str | float, object]:
+        """Return the values of the text fields that share their name."""
+        named: dict[str | float, list[object]] = {}
+        for path in fields:
+            if "name" in path[0].attributes and is_typed_in(path[0].tag, path[0].attributes):
+                value = _value(path[0], self._content(path))
+                named.setdefault(path[0].attributes["name"], []).append(value)
+        return {name: {"each": each} for name, each in named.items() if len(each) > 1}
 
     def _submit(self, path: _Path) -> None:
         place = next((place for place, element in enumerate(path) if element.tag == "form"), None)
@@ -265,6 +284,7 @@ class Window(Generic[T]):
                 return  # as a browser does
             if "name" in attributes and (content or not is_radio):
                 values[attributes["name"]] = _value(field[0], content)
+        values |= self._namesakes(fields)
         groups: dict[str | float, list[str]] = {}
         for field in fields:  # in the order of the page
             attributes = field[0].attributes
@@ -396,11 +416,21 @@ def _value(field: Element, content: object) -> object:
     """Return what handlers receive from a field. Mirrors `fieldValue` in `view.mjs`."""
     if field.tag == "select" and field.attributes.get("multiple"):
         return content if isinstance(content, list) else [str(content)]
-    match field.attributes.get("type"):
+    attributes = field.attributes
+    match attributes.get("data-type", attributes.get("type")):
         case "checkbox":
             return bool(content)
         case "radio":
             return str(field.attributes.get("value", "on"))
+        case "file":
+            chosen: Any = [content] if isinstance(content, bytes) else content
+            if isinstance(chosen, str):
+                return {"files": [], "text": chosen}
+            files = [{"size": len(data), "data": b64encode(data).decode()} for data in chosen]
+            return {"files": files, "text": "file"}
+        case "number" if isinstance(content, str):
+            limits = attributes if "data-type" in attributes else None
+            return {"number": content, "given": attributes.get("data-number"), "limits": limits}
         case "number" | "range":
             number = None if content == "" else float(str(content))
             return int(number) if number is not None and number.is_integer() else number
