@@ -17,12 +17,15 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+from base64 import b64encode
 from collections.abc import Awaitable, Callable, Iterable, Iterator
+from contextlib import contextmanager
 from copy import deepcopy
 from dataclasses import dataclass
 from functools import partial
 from itertools import islice
 from math import ceil
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, Generic, NoReturn, TypeVar, cast
 from urllib.parse import quote
 
@@ -30,10 +33,13 @@ from wraft.core import RaftError, Refused
 from wraft.core.host import Contents
 from wraft.core.unstable import Guess
 from wraft.testing import Replica
+from wraft.web._i18n import language, localize
+from wraft.web._i18n.numbers import is_typed_in
 from wraft.web._shell.page.urls import format_fragment
 from wraft.web._shell.ui.saving import CONNECTING
+from wraft.web._view.forms import InvalidField
 from wraft.web._view.optimistic import OptimisticState, copy_contents
-from wraft.web._view.rendering import App, InvalidField, call_handler
+from wraft.web._view.rendering import App, call_handler
 from wraft.web.app import Commands, L, Person
 from wraft.web.html import Element, Node, nodes
 
@@ -49,6 +55,27 @@ _LINK: Final = "#key"
 _UNESCAPED: Final = "!#$%&'()*+,/:;=?@[\\]^{|}"  # by a browser, in a fragment
 _FIELDS: Final = frozenset({"input", "select", "textarea"})
 _INLINE: Final = frozenset({"a", "abbr", "b", "code", "em", "i", "mark", "s", "span", "strong"})
+
+
+@contextmanager
+def in_language(tag: str, app: str | Path = ".") -> Iterator[None]:
+    """Show all windows in one of the app's languages, such as "de", until the block ends.
+
+    :param app: the folder with its `pyproject.toml`
+    :raises LookupError: the app does not declare this language
+    """
+    from wraft.web._tools.builder import languages, project  # noqa: PLC0415  (it needs an extra)
+
+    found = languages.languages_of(project.read_app(Path(app).resolve()), print)
+    declared = {entry.tag: entry for entry in found}
+    if tag not in declared:
+        raise LookupError(f"The app does not have the language {tag!r}. It has {list(declared)}")
+    previous = language.current()
+    language.use(declared[tag])
+    try:
+        yield
+    finally:
+        language.use(previous)
 
 
 class Visit(Generic[T]):
@@ -141,8 +168,11 @@ class Window(Generic[T]):
         elif href.startswith(("/", "#/")):
             raise LookupError(f"{href!r} leaves this room: write room.link({href.lstrip('#')!r})")
 
-    def fill(self, label: str, value: str | float, *, near: str = "") -> None:
-        """Type into a field, or choose an option by its value or its text. Then leave the field."""
+    def fill(self, label: str, value: str | float | bytes | list[bytes], *, near: str = "") -> None:
+        """Type into a field, or choose an option by its value or its text. Then leave the field.
+
+        For a file field, pass the contents of the files.
+        """
         path = self._usable(label, near, fields=True)
         self._enter(path, _chosen(path[0], value) if path[0].tag == "select" else value)
 
@@ -238,13 +268,26 @@ class Window(Generic[T]):
     def _enter(self, path: _Path, content: object) -> None:
         self._typed.pop(_identity(path), None)
         self._typed[_identity(path)] = content  # inserted last, so the latest radio button wins
-        for kind in ("input", "change"):
-            self._fire(path, kind, _value(path[0], content))
+        try:
+            for kind in ("input", "change"):
+                self._fire(path, kind, _value(path[0], content))
+        except InvalidField as error:
+            self.refusals.append(error.args[1])
+            return
         shows_the_view = path[0].attributes.keys() & {"value", "checked"}
         if shows_the_view and any(
             element.handlers.keys() & {"input", "change"} for element in path
         ):
             del self._typed[_identity(path)]
+
+    def _namesakes(self, fields: list[_Path]) -> dict[str | float, object]:
+        """Return the values of the text fields that share their name."""
+        named: dict[str | float, list[object]] = {}
+        for path in fields:
+            if "name" in path[0].attributes and is_typed_in(path[0].tag, path[0].attributes):
+                value = _value(path[0], self._content(path))
+                named.setdefault(path[0].attributes["name"], []).append(value)
+        return {name: {"each": each} for name, each in named.items() if len(each) > 1}
 
     def _submit(self, path: _Path) -> None:
         place = next((place for place, element in enumerate(path) if element.tag == "form"), None)
@@ -265,6 +308,7 @@ class Window(Generic[T]):
                 return  # as a browser does
             if "name" in attributes and (content or not is_radio):
                 values[attributes["name"]] = _value(field[0], content)
+        values |= self._namesakes(fields)
         groups: dict[str | float, list[str]] = {}
         for field in fields:  # in the order of the page
             attributes = field[0].attributes
@@ -396,11 +440,21 @@ def _value(field: Element, content: object) -> object:
     """Return what handlers receive from a field. Mirrors `fieldValue` in `view.mjs`."""
     if field.tag == "select" and field.attributes.get("multiple"):
         return content if isinstance(content, list) else [str(content)]
-    match field.attributes.get("type"):
+    attributes = field.attributes
+    match attributes.get("data-type", attributes.get("type")):
         case "checkbox":
             return bool(content)
         case "radio":
             return str(field.attributes.get("value", "on"))
+        case "file":
+            chosen: Any = [content] if isinstance(content, bytes) else content
+            if isinstance(chosen, str):
+                return {"files": [], "text": chosen}
+            files = [{"size": len(data), "data": b64encode(data).decode()} for data in chosen]
+            return {"files": files, "text": "file"}
+        case "number" if isinstance(content, str):
+            limits = attributes if "data-type" in attributes else None
+            return {"number": content, "given": attributes.get("data-number"), "limits": limits}
         case "number" | "range":
             number = None if content == "" else float(str(content))
             return int(number) if number is not None and number.is_integer() else number
@@ -493,7 +547,7 @@ class _Room:
             propose = self._visit.replica.propose
             return _Answer(propose(change.command, sender=self.me.id, is_owner=self.is_owner))
         except Refused as refusal:
-            self._window.refusals.append(str(refusal))
+            self._window.refusals.append(localize(str(refusal)))
             change.error = refusal
             return _Answer(error=refusal)
         finally:
