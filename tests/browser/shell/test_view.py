@@ -301,3 +301,79 @@ def test_a_translated_view_follows_changes_and_keeps_the_other_translations(
         page.goto(f"{served.origins[0]}/blank.html")
         page.evaluate(TRANSLATE)
         assert page.evaluate(RANDOM_TRANSLATED_VIEWS, f"/{script.as_posix()}") is None
+
+
+EXPENSE_FORM = """
+import datetime as dt
+from decimal import Decimal
+from wraft.web._i18n import format_date, format_list
+from wraft.web._i18n.language import Language, use
+
+async def book(amount: Decimal, weight: Decimal, receipts: list[bytes]):
+    note([str(amount), str(weight), [list(data) for data in receipts]])
+    if not amount:
+        raise ValueError
+
+def attach(data: bytes):
+    note(list(data))
+
+use(Language(LANGUAGE))
+page = App(lambda: state, lambda *_: h.form(
+    h.input(name="amount", type="number", step="any", required=True, aria_label="Amount"),
+    h.input(name="weight", value=Decimal("1.200"), aria_label="Weight"),
+    h.input(name="receipts", type="file", multiple=True, aria_label="Receipts"),
+    h.input(type="file", aria_label="Logo", on_change=attach),
+    h.input(type="number", aria_label="Echo", value=state.echo, on_input=lambda x: change(echo=x)),
+    h.p(2027, " ", 10**21 + 1, " ", format_date(dt.date(2027, 1, 5)), " ", format_list("ab")),
+    h.button("Book"),
+    on_submit=book,
+))()
+page.mount(room, document.querySelector("div"))
+"""
+
+
+@pytest.fixture(params=["de", ""])
+def language(page: Page, request: pytest.FixtureRequest) -> Iterator[str]:
+    """Shows `EXPENSE_FORM`, in German or in an app without a language."""
+    run = "code => void python.runPython(code)"
+    page.evaluate(run, EXPENSE_FORM.replace("LANGUAGE", repr(request.param)))
+    yield request.param
+    page.evaluate(run, "use(Language())")
+
+
+def test_a_form_reads_typed_numbers_and_files(page: Page, language: str) -> None:
+    amount, receipts = page.get_by_label("Amount"), page.get_by_label("Receipts")
+
+    def book(text: str) -> str:
+        amount.clear()
+        amount.press_sequentially(text)
+        amount.press("Enter")
+        return str(page.evaluate("document.activeElement.validationMessage"))
+
+    def files(*contents: bytes) -> Any:
+        return [{"name": "a,b", "mimeType": "image/png", "buffer": data} for data in contents]
+
+    if language:
+        expect(page.locator("p")).to_have_text(
+            "2027 1.000.000.000.000.000.000.001 05.01.2027 a und b"
+        )
+        expect(page.get_by_label("Weight")).to_have_value("1,200")
+        assert book("") == "Fill in this field."
+        page.get_by_label("Echo").press_sequentially("1.200")
+        expect(page.get_by_label("Echo")).to_have_value("1.200")
+    assert "two ways" in book("1.200" if language else "1,200")
+    receipts.set_input_files(files(bytes(250_001)))
+    assert book("12,50") == "This file is too large. Choose one of up to 250 kB."
+
+    receipts.set_input_files(files(b"\xff\x00", b""))
+    page.evaluate("() => { for (const _ of 'ab') document.forms[0].requestSubmit() }")
+    expect(amount).to_have_value("")
+    assert receipts.evaluate("field => field.files.length") == 0
+    assert calls(page) == [["12.50", "1.200", [[255, 0], []]]]
+
+    receipts.set_input_files(files(b"a"))
+    book("0")
+    page.wait_for_function("python.runPython('len(calls)') === 3")
+    assert receipts.evaluate("field => field.files.length") == 1, "restored after the failure"
+    page.get_by_label("Logo").set_input_files(files(b"b"))
+    page.wait_for_function("python.runPython('calls[-1] == [98]')")

@@ -48,7 +48,7 @@ def submit(kind: object, *fields: h.Element, **typed: Any) -> object:
     return outcome
 
 
-def field(label: str = "a", **attributes: object) -> h.Element:
+def field(label: str = "a", /, **attributes: object) -> h.Element:
     return h.input(name="field", aria_label=label, **attributes)
 
 

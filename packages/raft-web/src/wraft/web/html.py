@@ -272,7 +272,7 @@ def _adapt_to_language(field: Element, children: tuple[Child, ...], value: objec
     if is_fraction and is_typed_in(field.tag, attributes):
         attributes["data-number"] = str(value)
         if language:
-            attributes["value"] = editable_text(value)
+            attributes["value"] = editable_text(str(value))
     if not language:
         return
     if attributes.get("type") == "number":

@@ -42,8 +42,10 @@ def number(tag: str, value: Decimal, options: Mapping[str, Any]) -> str:
     grouping = options.get("useGrouping", True)
     is_grouped = value.copy_abs() >= _MIN2 if grouping == "min2" else bool(grouping)
     with localcontext(prec=1000, rounding=ROUND_HALF_UP):
-        return pattern.apply(
-            value, locale, currency, currency_digits=False, group_separator=is_grouped
+        return str(
+            pattern.apply(
+                value, locale, currency, currency_digits=False, group_separator=is_grouped
+            )
         )
 
 

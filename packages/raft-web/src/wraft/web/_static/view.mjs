@@ -122,13 +122,15 @@ function fill(dom, force) {
 }
 
 // Chromium drops a character that does not fit into a number field, so that 12,50 becomes 1250 and
-// 1.200.000 becomes 1.2. The field becomes a text field first. A page that has a language has no others.
+// 1.200.000 becomes 1.2. So such a character turns it into a text field. In a page that has a
+// language, it is one from the start.
 function keepTypedNumber(event) {
   const { target: field, data } = event;
-  if (field.type !== "number" || !data) return;
+  if (field.type !== "number" || !data || !event.cancelable) return;
   const text = data.length > 1 ? data : field.value + data; // Its selection is unknown.
-  if (!/[^\d\s.e+-]/i.test(data) && !(data.includes(".") && /\..*\./.test(text))) return;
-  if (/^\p{L}$/u.test(data)) return;
+  const hasOtherSymbol = /[^\d\s\p{L}.+-]/u.test(data);
+  const hasTwoPoints = data.includes(".") && /\..*\./.test(text);
+  if (!hasOtherSymbol && !hasTwoPoints) return;
   event.preventDefault();
   Object.assign(field, { type: "text", inputMode: field.inputMode || "decimal", value: text });
   field.dataset.type = "number";
