@@ -5,7 +5,7 @@ from contextlib import contextmanager
 from typing import Any
 from unittest.mock import patch
 
-from wraft.web._i18n import cldr
+from wraft.web._i18n import numbers
 from wraft.web._i18n.language import Language, current, use
 
 
@@ -15,7 +15,7 @@ def speaking(tag: str, *, browser: str = "", **fields: Any) -> Iterator[None]:
     before = current()
     use(Language(tag, **fields))
     try:
-        with patch.object(cldr, "browser_language", lambda: browser):
+        with patch.object(numbers, "browser_language", lambda: browser):
             yield
     finally:
         use(before)

@@ -67,11 +67,6 @@ def enumeration(tag: str, items: Sequence[str], options: Mapping[str, Any]) -> s
     return lists.format_list(items, styles.get(options.get("type"), "standard"), _locale(tag))
 
 
-def browser_language() -> str:
-    """Return "", as there is no browser whose language could differ from the page's."""
-    return ""
-
-
 @cache
 def _locale(tag: str) -> Locale:
     names = tag.replace("-", "_"), tag.partition("-")[0], "en"

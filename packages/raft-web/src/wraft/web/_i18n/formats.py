@@ -15,6 +15,7 @@ from wraft.web._i18n import intl
 Number: TypeAlias = int | float | Decimal
 Moment: TypeAlias = dt.date | dt.time
 
+_IN_BROWSER: Final = sys.platform == "emscripten"
 _MAX_PLACES: Final = 100  # that `Intl` accepts
 _DATE_PARTS: Final = frozenset(
     {"dateStyle", "timeStyle", "weekday", "year", "month", "day", "hour", "minute", "second"}
@@ -24,9 +25,14 @@ _DATE_PARTS: Final = frozenset(
 @cache
 def backend() -> Any:
     """Return the module `intl` in a page, and `cldr` elsewhere."""
-    if sys.platform.startswith("emscripten"):
+    if _IN_BROWSER:
         return intl
     return importlib.import_module("wraft.web._i18n.cldr")  # It needs Babel, which no page has.
+
+
+def browser_language() -> str:
+    """Return the tag of the language that the user prefers; "" if there is none, or no browser."""
+    return next(iter(intl.preferred_languages()), "") if _IN_BROWSER else ""
 
 
 def number_text(tag: str, value: Number, options: Mapping[str, object]) -> str:
@@ -42,8 +48,8 @@ def number_text(tag: str, value: Number, options: Mapping[str, object]) -> str:
 
 @cache
 def decimal_mark(tag: str) -> str:
-    """Return "." or ",", whichever a language writes between Latin digits."""
-    return "," if "," in number_text(tag, 1.5, {"numberingSystem": "latn"}) else "."
+    """Return "." or ",", whichever a language writes between Latin digits; "." for no language."""
+    return "," if tag and "," in number_text(tag, 1.5, {"numberingSystem": "latn"}) else "."
 
 
 def date_text(tag: str, value: Moment | float, options: Mapping[str, object]) -> str:

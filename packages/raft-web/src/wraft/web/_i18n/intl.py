@@ -24,13 +24,9 @@ def enumeration(tag: str, items: Sequence[str], options: Mapping[str, object]) -
     return str(_formatter("ListFormat", tag, json.dumps(options)).format(_js().Array.of(*items)))
 
 
-def browser_language() -> str:
-    """Return the tag of the language that the user prefers; "" if it is unknown."""
-    return next(iter(_preferred()), "")
-
-
 @cache
-def _preferred() -> list[str]:
+def preferred_languages() -> list[str]:
+    """Return the browser's languages, the favourite first."""
     tags: list[str] = []
     for name in _js().navigator.languages:
         with suppress(Exception):  # Browsers report invalid tags, such as "en-US@posix".
@@ -43,7 +39,7 @@ def _formatter(kind: str, tag: str, options: str) -> Any:
     js = _js()
     # The user's variant of the language, such as de-CH for de. `Intl` skips one that it lacks.
     prefix = f"{tag}-".lower()
-    variants = [name for name in _preferred() if f"{name}-".lower().startswith(prefix)]
+    variants = [name for name in preferred_languages() if f"{name}-".lower().startswith(prefix)]
     locales = js.Array.of(*variants[:1], tag) if tag else js.Array.of()
     return getattr(js.Intl, kind).new(locales, js.JSON.parse(options))
 

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from decimal import Decimal
 from typing import Final
 
-from wraft.web._i18n.formats import Number, backend, decimal_mark
+from wraft.web._i18n.formats import Number, browser_language, decimal_mark
 from wraft.web._i18n.language import current
 
 _PLAIN: Final = str.maketrans(
@@ -48,8 +48,8 @@ def readings(text: str, *, takes_comma: bool = True) -> list[Decimal]:
     :param takes_comma: False to accept `12,50` only if one of these languages writes it so
     """
     text = re.sub(r"\d", lambda digit: str(int(digit[0])), text.translate(_PLAIN).strip())
-    page = current().tag or "en"
-    usual = {decimal_mark(page), decimal_mark(backend().browser_language() or page)}
+    page = current().tag
+    usual = {decimal_mark(page), decimal_mark(browser_language() or page)}
     found = {
         mark: number
         for mark in (".", ",", _ARABIC_MARK)
@@ -72,4 +72,4 @@ def _read(text: str, mark: str) -> Decimal | None:
 
 def editable_text(number: Number | str) -> str:
     """Write a number with the page's decimal mark, and without groups."""
-    return str(number).replace(".", decimal_mark(current().tag or "en"))
+    return str(number).replace(".", decimal_mark(current().tag))

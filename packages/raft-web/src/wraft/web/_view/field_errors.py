@@ -9,7 +9,7 @@ from typing import Any
 
 from msgspec import inspect as types
 
-from wraft.web._i18n import _, format_number, ngettext
+from wraft.web._i18n import _, ngettext
 from wraft.web._i18n.numbers import editable_text
 
 
@@ -57,7 +57,7 @@ def unreadable_file() -> str:
 
 def too_large(limit: int, *, is_total: bool) -> str:
     """:param limit: in bytes"""
-    size = format_number(Decimal(limit) / 1000)
+    size = Decimal(limit) / 1000
     if is_total:
         return _("These files are too large. Together they can have up to {size} kB.", size=size)
     return _("This file is too large. Choose one of up to {size} kB.", size=size)
