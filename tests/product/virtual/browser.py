@@ -144,7 +144,6 @@ class _Page(AppProcess):
     Array = Js(of=str)
     Blob = Js(new=lambda text, _: text)
     URL = Js(createObjectURL=str, revokeObjectURL=None)
-    Date = Js(new=lambda *_: Js(toLocaleString=lambda *_: "some day"))
     setTimeout = _ignore
 
     def __init__(self, device: VirtualDevice, address: str, before: _Page | None = None) -> None:
