@@ -28,7 +28,7 @@ def extract(app: Path, code: str) -> list[Message]:
 
 
 @pytest.mark.parametrize(
-    ("code", "expected"),
+    "code, expected",
     [
         ('i18n._("a" "b"); A = N_("c"); _(A); _("")', ["ab", "c"]),
         ('_("a {x}", x=join([_("b")]))', ["a {x}", "b"]),
@@ -52,7 +52,7 @@ SUBCLASS = "class A(Refused):\n  def __init__(self, field, text):\n    super()._
 
 
 @pytest.mark.parametrize(
-    ("code", "expected"),
+    "code, expected",
     [
         ('Refused("a {b}")', ["a {{b}}"]),
         ('Refused(f"{a.name} or {b.name!r}, {a.name}")', ["{name} or {name2}, {name}"]),

@@ -6,13 +6,14 @@ import pytest
 from click.testing import CliRunner
 
 from tests.unit.web.builder.conftest import TABLE, MakeApp
+from wraft.web._i18n import language as page_language
 from wraft.web._i18n.language import Language
 from wraft.web._tools.builder import BuildError, languages
 from wraft.web._tools.builder.languages import languages_of, name_of, update_translations
 from wraft.web._tools.builder.project import read_app
 from wraft.web._tools.cli import web
 from wraft.web._tools.development import dev_server
-from wraft.web.i18n import _, language, localize, ngettext
+from wraft.web.i18n import _, format_number, language, localize, ngettext
 from wraft.web.testing import in_language
 
 PAGE = """
@@ -109,21 +110,24 @@ def test_a_file_declares_a_language_after_english(project: Project) -> None:
     assert found["de"].shell.forms("", "Try again") == ("Erneut versuchen",)
 
 
-def test_a_test_can_choose_a_language(project: Project) -> None:
+def test_a_page_uses_the_translations(project: Project, monkeypatch: pytest.MonkeyPatch) -> None:
     project.write(
         f'{ADD}{ITEMS}msgstr[0] "ein Eintrag"\nmsgstr[1] "{{n}} Einträge"\n\n'
         'msgctxt "state"\nmsgid "{label} is taken."\nmsgstr "{label} ist vergeben."'
     )
-    with in_language("de", project.folder):
-        assert _("Add") == "Hinzufügen"
-        assert [ngettext("{n} item", "{n} items", n) for n in (1, 2)] == [
-            "ein Eintrag",
-            "2 Einträge",
-        ]
-        assert localize("Saw is taken.") == "Saw ist vergeben."
+    monkeypatch.setattr(page_language, "_current", project.build()["de"])
+    assert _("Add") == "Hinzufügen"
+    assert [ngettext("{n} item", "{n} items", n) for n in (1, 2)] == [
+        "ein Eintrag",
+        "2 Einträge",
+    ]
+    assert localize("Saw is taken.") == "Saw ist vergeben."
+
+
+def test_a_view_test_can_choose_how_numbers_are_written() -> None:
+    with in_language("de"):
+        assert format_number(1200.5) == "1.200,5"
     assert language() == ""
-    with pytest.raises(LookupError, match=r"\['en', 'de'\]"), in_language("fr", project.folder):
-        pass
 
 
 def test_the_build_says_what_is_missing(project: Project) -> None:
@@ -157,10 +161,12 @@ def test_english_does_not_use_a_german_noun(project: Project) -> None:
     assert "wraft" not in project.translate("en")
 
 
-def test_an_app_in_french_uses_the_singular_for_zero(project: Project) -> None:
+def test_an_app_in_french_uses_the_singular_for_zero(
+    project: Project, monkeypatch: pytest.MonkeyPatch
+) -> None:
     project.set('language = "fr"')
-    with in_language("fr", project.folder):
-        assert ngettext("{n} item", "{n} items", 0) == "0 item"
+    monkeypatch.setattr(page_language, "_current", project.build()["fr"])
+    assert ngettext("{n} item", "{n} items", 0) == "0 item"
 
 
 def test_an_app_in_polish_can_give_its_third_plural_form(project: Project) -> None:
@@ -212,7 +218,7 @@ def test_a_file_from_a_windows_editor_works(project: Project) -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "error"),
+    "text, error",
     [
         ('msgid "Add"\nmsgstr Dazu', "line 2: expected a line such as"),
         ('msgid "Add"\nmsgstr "Dazu', "line 2: expected a line such as"),

@@ -25,7 +25,6 @@ from dataclasses import dataclass
 from functools import partial
 from itertools import islice
 from math import ceil
-from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, Generic, NoReturn, TypeVar, cast
 from urllib.parse import quote
 
@@ -33,7 +32,7 @@ from wraft.core import RaftError, Refused
 from wraft.core.host import Contents
 from wraft.core.unstable import Guess
 from wraft.testing import Replica
-from wraft.web._i18n import language, localize
+from wraft.web._i18n import language
 from wraft.web._i18n.numbers import is_typed_in
 from wraft.web._shell.page.urls import format_fragment
 from wraft.web._shell.ui.saving import CONNECTING
@@ -58,20 +57,13 @@ _INLINE: Final = frozenset({"a", "abbr", "b", "code", "em", "i", "mark", "s", "s
 
 
 @contextmanager
-def in_language(tag: str, app: str | Path = ".") -> Iterator[None]:
-    """Show all windows in one of the app's languages, such as "de", until the block ends.
+def in_language(tag: str) -> Iterator[None]:
+    """Read and write numbers and dates as a page in this language does, such as "de".
 
-    :param app: the folder with its `pyproject.toml`
-    :raises LookupError: the app does not declare this language
+    Messages stay as they are written in the code, because only a build reads `.po` files.
     """
-    from wraft.web._tools.builder import languages, project  # noqa: PLC0415  (it needs an extra)
-
-    found = languages.languages_of(project.read_app(Path(app).resolve()), print)
-    declared = {entry.tag: entry for entry in found}
-    if tag not in declared:
-        raise LookupError(f"The app does not have the language {tag!r}. It has {list(declared)}")
     previous = language.current()
-    language.use(declared[tag])
+    language.use(language.Language(tag))
     try:
         yield
     finally:
@@ -547,7 +539,7 @@ class _Room:
             propose = self._visit.replica.propose
             return _Answer(propose(change.command, sender=self.me.id, is_owner=self.is_owner))
         except Refused as refusal:
-            self._window.refusals.append(localize(str(refusal)))
+            self._window.refusals.append(str(refusal))
             change.error = refusal
             return _Answer(error=refusal)
         finally:
