@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from wraft.transport.common import ViewKey
     from wraft.transport.keeper import Platform, Token
     from wraft.web._shell.ui.document import Document
-    from wraft.web.app import Page
+    from wraft.web.app import FullRoom, Page
 
 _log = logging.getLogger("wraft.web")
 
@@ -176,7 +176,7 @@ class ViewerSession:
             document.freeze()
             document.show_error(self._explain(error))
         elif self._has_something_to_show() and document.screen == "opening":
-            document.show_app(self._page, cast(_("FullRoom[Any]"), self._room))
+            document.show_app(self._page, cast("FullRoom[Any]", self._room))
             document.show("bar", self._bar)
 
     def _bar(self) -> h.Child:
