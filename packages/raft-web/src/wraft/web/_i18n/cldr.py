@@ -6,9 +6,10 @@ Babel has the same data as browsers, but this covers only the common options of 
 from __future__ import annotations
 
 import datetime as dt
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from decimal import ROUND_HALF_UP, Decimal, localcontext
 from functools import cache
+from gettext import c2py
 from typing import Any, Final
 
 from babel import Locale, dates, lists, localedata, numbers
@@ -65,6 +66,10 @@ def instant(tag: str, seconds: float, options: Mapping[str, Any]) -> str:
 def enumeration(tag: str, items: Sequence[str], options: Mapping[str, Any]) -> str:
     styles: dict[object, Any] = {"disjunction": "or", "unit": "unit"}
     return lists.format_list(items, styles.get(options.get("type"), "standard"), _locale(tag))
+
+
+def plural_rule(expression: str) -> Callable[[int], int]:
+    return c2py(expression)
 
 
 def browser_language() -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import importlib
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from decimal import Decimal
 from functools import cache, lru_cache
@@ -22,6 +22,15 @@ def instant(tag: str, seconds: float, options: Mapping[str, object]) -> str:
 
 def enumeration(tag: str, items: Sequence[str], options: Mapping[str, object]) -> str:
     return str(_formatter("ListFormat", tag, json.dumps(options)).format(_js().Array.of(*items)))
+
+
+def plural_rule(expression: str) -> Callable[[int], int]:
+    """Compile a rule that the builder has checked. Its C is also JavaScript.
+
+    `gettext` would have to be in every page, or else be fetched with the whole standard library.
+    """
+    rule = _js().Function.new("n", f"return Number({expression})")
+    return lambda n: int(rule(float(n)))
 
 
 def browser_language() -> str:

@@ -144,9 +144,8 @@ APP: Final = Domain(is_shell=False)
 
 @cache
 def _plural_rule(expression: str) -> Callable[[int], int]:
-    from gettext import c2py  # noqa: PLC0415  (an English page does not need it)
-
-    return c2py(expression)
+    rule: Callable[[int], int] = backend().plural_rule(expression)
+    return rule
 
 
 def localize(text: str) -> str:
