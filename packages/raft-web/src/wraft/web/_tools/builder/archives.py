@@ -241,13 +241,15 @@ def brotli(pyodide: Pyodide, name: str, compressed: bytes) -> bytes:
 
     :raises BuildError: there is no Node.js
     """
+    # Quality 11 saves 4 %, but takes twice as long, which is too slow for Pyodide's larger files.
+    quality = 11 if name in {"wraft.bin", "app.bin"} else 10
 
     def make(target: Path) -> None:
         pyodide.say(f"compressing {name} with brotli")
         target.write_bytes(compressed)
-        pyodide.run("brotli.mjs", str(target))
+        pyodide.run("brotli.mjs", {"path": str(target), "quality": quality})
 
-    return _cached(pyodide.cache / "brotli" / digest(compressed), make).read_bytes()
+    return _cached(pyodide.cache / "brotli" / f"{digest(compressed)}-{quality}", make).read_bytes()
 
 
 def digest(*contents: bytes) -> str:
