@@ -15,6 +15,7 @@ from tests.browser.browsers import TIMEOUT
 from tests.browser.javascript.projects import edit
 from tests.browser.shell.conftest import until, wait_for
 from tests.browser.site import serve
+from tests.compatibility.kept import kept
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site, release
 from wraft.web._tools.cli import create_app
@@ -25,6 +26,11 @@ msgstr "Notizen"
 
 msgid "Something new"
 msgstr "Etwas Neues"
+
+msgid "{n} note"
+msgid_plural "{n} notes"
+msgstr[0] "{n} Notiz"
+msgstr[1] "{n} Notizen"
 
 msgctxt "wraft"
 msgid "Opening…"
@@ -43,7 +49,9 @@ def app() -> Iterator[Path]:
     folder = ROOT / "build/new-apps" / f"{os.getpid()}-languages" / "notes"
     create_app(folder)
     edit(folder / "src/notes/page.py", '"Something new"', '_("Something new")')
-    edit(folder / "src/notes/page.py", "as h\n", "as h\nfrom wraft.web.i18n import _\n")
+    edit(folder / "src/notes/page.py", "as h\n", "as h\nfrom wraft.web.i18n import _, ngettext\n")
+    count = 'h.h2(ngettext("{n} note", "{n} notes", len(state.items))), '
+    edit(folder / "src/notes/page.py", "h.form(", f"{count}h.form(")
     (folder / "locales").mkdir()
     (folder / "locales/de.po").write_text(GERMAN, encoding="utf-8")
     (folder / "locales/fr.po").write_text(FRENCH, encoding="utf-8")
@@ -92,5 +100,7 @@ def test_a_language_lasts_from_the_first_paint_through_an_update_and_going_offli
     choose(page, "English")
     expect(page.get_by_label("Something new")).to_have_value("Milch")
     expect(page.locator("html")).to_have_attribute("lang", "en")
+    assert page.evaluate("({...localStorage})").items() >= kept("language-choice.json").items()
     choose(page, "Deutsch")
     expect(page.get_by_label("Ein Eintrag")).to_have_value("Milch")
+    expect(page.get_by_role("heading", name="0 Notizen")).to_be_visible()
