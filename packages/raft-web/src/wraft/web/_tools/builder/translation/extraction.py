@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from babel.messages import Catalog, Message
-from babel.messages.extract import extract, extract_javascript
+from babel.messages.extract import extract
 
 import wraft.core
 from wraft.web._i18n.catalogue import NOUN, NOUN_GENDER, NOUN_PLURAL
@@ -159,7 +159,7 @@ def _script_messages(path: Path) -> Iterator[Message]:
         comments = takewhile(lambda line: line.lstrip().startswith("//"), reversed(above))
         rest = "\n".join([*reversed(list(comments)), script[call.start() :]])
         found = extract(
-            extract_javascript,
+            "javascript",
             io.BytesIO(rest.encode()),
             keywords={"_": None},
             comment_tags=[COMMENT_TAG],
