@@ -241,8 +241,8 @@ def brotli(pyodide: Pyodide, name: str, compressed: bytes) -> bytes:
 
     :raises BuildError: there is no Node.js
     """
-    # Quality 11 saves 4 %, but takes twice as long, which is too slow for Pyodide's larger files.
-    quality = 11 if name in {"wraft.bin", "app.bin"} else 10
+    # Quality 11 saves 2 to 4 %, but takes twice as long: too slow for Pyodide's own files.
+    quality = 11 if name.endswith(".bin") else 10
 
     def make(target: Path) -> None:
         pyodide.say(f"compressing {name} with brotli")
