@@ -13,16 +13,19 @@ from wraft.web._tools.builder.wording import site_languages
 
 APP = App(Path("/apps/x"), "x", "x", "x:X", "Notes", "", (), noun="list")
 NO_PLACE = "This {noun} has no place for what you typed: {texts}"
-SHELL = {
+SHELL: dict[str, tuple[str, ...]] = {
     "Your {nouns}": ("Deine {nouns}",),
     NO_PLACE: ("{noun:Dieses,f=Diese} {noun} hat keinen Platz für: {texts}",),
     "Try again": ("Geht's </script> <b>jetzt</b>?",),
     "Meeting server": ("Vermittlungsserver",),
     "Shared apps": ("Gemeinsame Apps",),
 }
-OWN = {"": {"Notes": ("Notizen",)}, NOUN: {"list": ("Liste",)}}
+OWN: dict[str, dict[str, tuple[str, ...]]] = {
+    "": {"Notes": ("Notizen",)},
+    NOUN: {"list": ("Liste",)},
+}
 OWN |= {NOUN_PLURAL: {"list": ("Listen",)}, NOUN_GENDER: {"list": ("f",)}}
-GERMAN = Language("de", shell=Catalogue({"": SHELL}), app=Catalogue(dict(OWN)))
+GERMAN = Language("de", shell=Catalogue({"": SHELL}), app=Catalogue(OWN))
 ENGLISH = Language("en")
 
 
