@@ -62,6 +62,7 @@ def test_the_configuration_is_escaped() -> None:
         None,
         None,
         None,
+        None,
     ]
     text = made.partition('id="raft-config">')[2].partition("</script>")[0]
     assert json.loads(text) == {"title": "</script><script>alert(1)</script>"}

@@ -1,6 +1,7 @@
 // Picks the page's language, and translates what is shown without Python (builder/wording.py).
-// It is inline like guard.js, and follows the same rules for comments.
-{
+// It is inline like guard.js, and follows the same rules for comments. Pages also load it as a file,
+// because a host that minifies the inline script changes its hash, so that it does not run.
+if (!window.raftLanguage) {
   const root = document.documentElement;
   const CHOICE = "raft-web-language";
   // Each message, and each `data-raft-text`, is an array with one text for each language.

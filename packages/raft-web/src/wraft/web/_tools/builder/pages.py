@@ -32,6 +32,7 @@ PARTS = (
     "icon-180.png",
     "icon.svg",
     "keep_site.mjs",
+    "language.js",
     "last_view.js",
     "login.mjs",
     "member.css",
