@@ -42,7 +42,7 @@ def test_a_bullet_or_box_is_removed_and_is_no_item_alone(marker: str) -> None:
 @pytest.mark.parametrize("text", TEXTS, ids=ascii)
 def test_text_stays_as_it_is(text: str) -> None:
     assert not is_blank(text)
-    assert texts(f"{text}\n- {text}") == [text, text]
+    assert texts(f"{text}\n- {text}\n- Tea") == [text, text, "Tea"]
 
 
 @pytest.mark.parametrize("blank", INVISIBLE, ids=ascii)
@@ -67,6 +67,35 @@ def test_a_line_that_shows_nothing_is_no_item(blank: str) -> None:
 )
 def test_rows_and_cells(pasted: str, expected: list[str]) -> None:
     assert texts(pasted) == expected
+
+
+@pytest.mark.parametrize(
+    "pasted, expected",
+    [
+        ("1.\tMilch\na.\tfett\nii.\tfrisch\n2.\tBrot", ["Milch", "fett", "frisch", "Brot"]),
+        ("1)\tBuy milk\n2)\tBuy tea", ["Buy milk", "Buy tea"]),
+        ("1. Milch\n2. Brot\n\n---\n* * *\n3. Eier", ["Milch", "Brot", "Eier"]),
+        ("1. A\n   1. B\n   2. C\n2. [ ] D\n   - E", ["A", "B", "C", "D", "E"]),
+        ("- 5 eggs\n- Milk", ["5 eggs", "Milk"]),
+        ("Shopping\n- Milk\n• 5 eggs", ["Shopping", "Milk", "5 eggs"]),
+    ],
+)
+def test_numbering_and_rules_are_removed(pasted: str, expected: list[str]) -> None:
+    assert texts(pasted) == expected
+
+
+@pytest.mark.parametrize(
+    "pasted",
+    [
+        *["1. Mai\n2. Juni", "1. Mai Ann\n2. Mai Ben\n3. Mai Cem", "1. Mai\n1. Juni\n1. Juli"],
+        *["1. Mai\n3. Oktober\n24. Dezember", "1.\tMai\n2.\tMai", "24.\tDezember", "A.\tMüller"],
+        *["1\tMilch\n2\tBrot\n3\tEier", "1.\tAnn\t12\n2.\tBen\t9", "a. m.", "--", "--- Tea"],
+        *["- 5 Grad\nwarm anziehen", "* 1950\n† 2020", "\u2013 €5", "- 5 Grad\n* 1950"],
+    ],
+    ids=ascii,
+)
+def test_what_may_be_data_stays(pasted: str) -> None:
+    assert texts(pasted) == pasted.replace("\t", " ").split("\n")
 
 
 @pytest.mark.parametrize("seed", range(5))
@@ -97,12 +126,15 @@ def test_any_text_keeps_its_letters_and_digits_in_visible_lines(seed: int) -> No
     random = Random(seed)
     for _ in range(500):
         pasted = "".join(random.choices('ab1.""" \t\n\r-*•[]\u200b\u2028', k=random.randrange(30)))
+        pasted = pasted.replace(".\t", ". ")  # Word's numbering is removed.
         found = texts(pasted)
         assert [*filter(str.isalnum, "".join(found))] == [*filter(str.isalnum, pasted)]
         assert all(not is_blank(text) and text.splitlines() == [text.strip()] for text in found)
 
 
-@pytest.mark.parametrize("part", ['"a\n', '""\n', '"', " ", "\u200b", "\t", "- "], ids=ascii)
+@pytest.mark.parametrize(
+    "part", ['"a\n', '""\n', '"', " ", "\u200b", "\t", "- ", "\n1. a", "\n-"], ids=ascii
+)
 def test_a_large_paste_is_read_to_its_end(part: str) -> None:
     """If the time grew quadratically, this would take minutes."""
     assert texts(f'"{part * 50_000}a\nMilk')[-1] == "Milk"

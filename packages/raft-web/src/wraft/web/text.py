@@ -1,6 +1,8 @@
 """Reads the text that users type and paste."""
 
 import re
+from collections import Counter
+from itertools import pairwise
 from typing import Final, NamedTuple
 
 __all__ = ["ListItem", "is_blank", "split_list"]
@@ -26,7 +28,8 @@ _MARKER: Final = re.compile(
     {_INVISIBLE}*
     (?:
         (?P<bullet>[•◦‣∙▪▫■□●○・\u2043\uf0a7\uf0b7]) (?!(?P=bullet)) \ufe0f?
-      | [-*·\u2013\u2014\uf020-\uf0ff] (?=\s|$)  # U+F0xx: Word's symbol fonts
+      | (?P<sign>[-*\u2013\u2014]) (?=\s|$)      # also a minus, or "born"
+      | [·\uf020-\uf0ff] (?=\s|$)                # U+F0xx: Word's symbol fonts
       | o (?=\t|[ \xa0]{{2}})                    # Word's second level, but also a word
       | \+ (?=\s\[[ xX]\])
     )?
@@ -35,6 +38,15 @@ _MARKER: Final = re.compile(
     """,
     re.VERBOSE,
 )
+_AMOUNT: Final = re.compile(r"[^\S\t]+[$€£]?\d")
+_RULE: Final = re.compile(r"([-*_=])(?: ?\1){2,}")
+
+# A further tab shows a table. A capital letter may be somebody's initial.
+_NUMBERED: Final = re.compile(
+    r"(?P<indent>\s*)(?P<number>[0-9]{1,4})[.)](?P<gap>\t|[ \xa0]+)(?P<text>\S[^\t]*)"
+)
+_LETTERED: Final = re.compile(r"\s*\(?(?:[a-z]|[ivx]{2,5})[.)]\t(?P<text>\S[^\t]*)")
+_MIN_NUMBERED_LINES: Final = 3
 
 # `csv` cannot read a text that may not be a table: it drops the quotes of `"Dune" by Herbert`, and
 # after a quote that is never closed, it joins all the remaining lines.
@@ -51,30 +63,69 @@ class ListItem(NamedTuple):
 
 
 def is_blank(text: str) -> bool:
-    """Return whether a text shows nothing. Unlike `str.isspace`, this knows U+200B and its kind."""
+    """Return whether a text shows nothing. Unlike `isspace`, this knows U+200B and its kind."""
     return _BLANK.fullmatch(text) is not None
 
 
 def split_list(text: str) -> list[ListItem]:
     """Split a text that was copied from a document, a chat or a spreadsheet into its items.
 
-    Each line or spreadsheet row is an item, unless it is blank. Its bullet and tick box are
-    removed. The cells of a row, and the lines of a cell, are joined with spaces. Numbers stay,
-    because `1. Mai` is a date. Any text is accepted, and takes time in proportion to its length.
+    Each line or spreadsheet row is an item, unless it is blank or a rule such as ``---``. Its
+    bullet, number and tick box are removed. The cells of a row, and the lines of a cell, are joined
+    with spaces. Any text is accepted, and takes time in proportion to its length.
+
+    What may be data stays:
+
+    - A dash or ``*`` before a number, as in ``- 5 °C``, unless another line starts with it too.
+    - Numbers that do not count from 1, or lack a ``.`` or ``)``, or that only tell equal texts
+      apart, as in ``1. Mai`` and ``2. Mai``.
+    - Numbers before a space instead of Word's tab, unless there are three or more, and each has a
+      different word after it.
+    - Letters, except lowercase ones before a tab.
     """
-    rows = _QUOTED_CELL.sub(_unquote, "\n".join(text.removeprefix("\ufeff").splitlines()))
-    return [item for row in rows.split("\n") if (item := _item(row)).text]
+    table = _QUOTED_CELL.sub(_unquote, "\n".join(text.removeprefix("\ufeff").splitlines()))
+    rows = [row for row in table.split("\n") if not _RULE.fullmatch(row.strip())]
+    rows = _without_numbering(rows)
+    signs = Counter(marker["sign"] for marker in map(_MARKER.match, rows) if marker)
+    return [item for row in rows if (item := _item(row, signs)).text]
 
 
 def _unquote(cell: re.Match[str]) -> str:
     if not any(special in cell[1] for special in '"\t\n'):
         return cell[0]  # A spreadsheet would not have quoted this, so the quotes are the user's.
-    return cell[1].replace('""', '"').replace("\n", "\t")
+    return cell[1].replace('""', '"').replace("\n", "\t\t")  # One tab could look like numbering.
 
 
-def _item(row: str) -> ListItem:
+def _without_numbering(rows: list[str]) -> list[str]:
+    numbered = list(map(_NUMBERED.fullmatch, rows))
+    is_list = _is_numbering([match for match in numbered if match])
+    return [
+        match["text"] if (match := (is_list and number) or _LETTERED.fullmatch(row)) else row
+        for row, number in zip(rows, numbered, strict=True)
+    ]
+
+
+def _is_numbering(lines: list[re.Match[str]]) -> bool:
+    """Whether the numbers of these lines only count them."""
+    levels: dict[str, list[int]] = {}
+    for line in lines:
+        levels.setdefault(line["indent"], [0]).append(int(line["number"]))
+    steps = (step for numbers in levels.values() for step in pairwise(numbers))
+    if not all(number == before + 1 or number == 1 < before for before, number in steps):
+        return False
+    if all(line["gap"] == "\t" for line in lines):
+        return len({line["text"] for line in lines}) == len(lines)
+    texts = (_item(line["text"], Counter()).text for line in lines)
+    first_words = {re.split(r"\W", text, maxsplit=1)[0] or text for text in texts}
+    return len(first_words) == len(lines) >= _MIN_NUMBERED_LINES
+
+
+def _item(row: str, signs: Counter[str]) -> ListItem:
+    """:param signs: how many rows start with each dash or asterisk"""
     checked = False
     if (marker := _MARKER.match(row)) and not is_blank(marker[0]):
-        row, checked = row[marker.end() :], bool(marker["tick"])
+        is_alone = marker["sign"] and signs[marker["sign"]] < 2
+        if not (is_alone and _AMOUNT.match(row, marker.end("sign"))):
+            row, checked = row[marker.end() :], bool(marker["tick"])
     cells = (cell.strip(_SPACES) for cell in row.split("\t") if not is_blank(cell))
     return ListItem(" ".join(cells), checked)
