@@ -49,11 +49,14 @@ def test_the_secrets_can_be_in_the_environment(monkeypatch: pytest.MonkeyPatch) 
 
 
 def test_a_short_secret_is_refused(
-    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
+    (file := tmp_path / "secret").write_text("south")
+    assert main(["introducer", "--token-secret-file", str(file)]) == 2
+    assert f"--token-secret-file: the secret in {file} must have" in capsys.readouterr().err
     monkeypatch.setenv("INTRODUCER_TOKEN_SECRET", "south")
     assert main(["introducer"]) == 2
-    assert "--token-secret must have at least 32 bytes" in capsys.readouterr().err
+    assert "INTRODUCER_TOKEN_SECRET must have at least 32 bytes" in capsys.readouterr().err
 
 
 def test_who_may_connect_and_what_operators_see() -> None:

@@ -67,3 +67,17 @@ def test_releasing_an_app_whose_project_is_utf_16_is_refused(
     (tmp_path / "pyproject.toml").write_text("[tool.wraft]", encoding="utf-16")
     assert main(["release", str(tmp_path)]) == 1
     assert f"pyproject.toml {ADVICE}" in capsys.readouterr().err
+
+
+def test_a_folder_that_is_no_app_cannot_be_released(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    file = tmp_path / "pyproject.toml"
+    assert main(["release"]) == 1
+    assert f"{file} does not exist" in capsys.readouterr().err
+    file.touch()
+    assert main(["release"]) == 1
+    assert f"{file} has no [tool.wraft] table" in capsys.readouterr().err
+    Path("coordination").mkdir()
+    assert main(["release", "--check", "coordination"]) == 0, "an installed State"

@@ -18,6 +18,7 @@ SERVER = ("--server", "127.0.0.1:9")
 @pytest.fixture(autouse=True)
 def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
+    Path("empty").write_text("\n")
     for name, text in ("key", KEY), ("token", TOKEN):
         Path(name).write_text(text)
         monkeypatch.delenv(f"WRAFT_{name.upper()}", raising=False)
@@ -28,9 +29,12 @@ def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     [
         ("get a", "--server needs a token"),
         ("get a --key-file key", "takes a token, not the cluster key"),
-        ("get a --token-file key", "--token-file: this is not a token"),
+        ("get a --token-file key", "--token-file: key: this is not a token"),
+        ("put a b --token-file empty", "--token-file: empty is empty"),
+        pytest.param(f"put a b --token-file {TOKEN}", "the file cannot be read", id="as a path"),
+        ("status --key-file empty", "--key-file: empty is empty"),
         ("status", "or the cluster key"),
-        ("status --key-file token", "the cluster key is invalid"),
+        ("status --key-file token", "--key-file: token: the cluster key is invalid"),
         ("init --token-file token", "this command cannot be run with a token"),
         ("token create --key-file key", "specify at least one right"),
         ("token create --admin --key-file key --out token", "token already exists"),

@@ -170,6 +170,12 @@ def read_options(given: Mapping[str, Any]) -> Options:
             )
     except ValueError as error:
         field, space, reason = str(error).partition(" ")
+        if field == "token_secret":
+            file = given["token_secret_file"]
+            source = (
+                f"--token-secret-file: the secret in {file}" if file else "INTRODUCER_TOKEN_SECRET"
+            )
+            raise click.UsageError(f"{source} {reason}") from None
         name = _OPTION_OF_FIELD.get(field, field).replace("_", "-")
         raise click.UsageError(f"--{name}{space}{reason}") from None
     settings = Settings(

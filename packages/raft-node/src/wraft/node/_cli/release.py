@@ -4,6 +4,7 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Sequence
+from importlib.metadata import entry_points
 from pathlib import Path
 
 import click
@@ -19,11 +20,12 @@ from wraft.core.unstable import (
     restore_releases,
 )
 from wraft.node._errors import UnknownState
-from wraft.node._member.state_loader import load_state
+from wraft.node._member.state_loader import GROUP, load_state
 
 
 def release(name: str, directories: Sequence[Path], discard: Sequence[str], mode: Mode) -> None:
     """Release a State, after restoring the code that these data directories have."""
+    _check_not_a_folder(name)
     try:
         with importing_state(name):  # The checks import the other States in the folder, too.
             state = load_state(name)
@@ -37,6 +39,19 @@ def release(name: str, directories: Sequence[Path], discard: Sequence[str], mode
                 )
     except (ReleaseError, InvalidState, UnknownState, OSError) as error:
         raise click.ClickException(str(error)) from error
+
+
+def _check_not_a_folder(name: str) -> None:
+    """`wraft release` passes on every name that is not a web app, even the default `.`."""
+    folder = next(filter(Path.is_dir, (Path(name), Path("apps", name))), None)
+    if folder is None or ":" in name or name in entry_points(group=GROUP).names:
+        return
+    file = folder.resolve() / "pyproject.toml"
+    reason = "has no [tool.wraft] table" if file.is_file() else "does not exist"
+    raise click.ClickException(
+        f"{file} {reason}, so this is not a web app. To release another State, name it: "
+        "wraft release module:Class"
+    )
 
 
 def _check_nothing_private(kind: type) -> None:

@@ -308,7 +308,8 @@ def cluster_keys(file: Path | None) -> tuple[str, ...]:
     try:
         keys = parse_keys(text)
     except InvalidInvitationError as error:
-        raise InvalidArgument(f"the cluster key is invalid: {error}") from error
+        source = f"--key-file: {file}" if file else KEY_VARIABLE
+        raise InvalidArgument(f"{source}: the cluster key is invalid: {error}") from error
     context = click.get_current_context(silent=True)
     for name in "data", "name":
         if context and any(key in str(context.params.get(name)).lower() for key in keys):
@@ -328,19 +329,23 @@ def _token(file: Path | None) -> str:
     try:
         ClientToken(text)
     except ValueError as error:
-        raise InvalidArgument(f"{'--token-file' if file else TOKEN_VARIABLE}: {error}") from error
+        source = f"--token-file: {file}" if file else TOKEN_VARIABLE
+        raise InvalidArgument(f"{source}: {error}") from error
     return text
 
 
 def _read_secret(file: Path, what: str, variable: str) -> str:
     try:
-        return read_text(file, lambda message: InvalidArgument(f"--{what}-file: {message}"))
+        text = read_text(file, lambda message: InvalidArgument(f"--{what}-file: {message}"))
     except OSError as error:
         # Omit the file name, in case the secret itself was passed by mistake.
         raise InvalidArgument(
             f"--{what}-file: the file cannot be read: {error.strerror}. Pass the path of a file "
             f"that contains the {what}, or put the {what} itself in {variable}"
         ) from None
+    if not text.strip():
+        raise InvalidArgument(f"--{what}-file: {file} is empty, but must contain the {what}")
+    return text
 
 
 # --- output ---------------------------------------------------------------------------------------
