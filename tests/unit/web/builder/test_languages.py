@@ -267,6 +267,13 @@ def test_a_file_must_be_named_after_a_language(project: Project, name: str) -> N
         project.build()
 
 
+@pytest.mark.parametrize("name", ["deu", "ger", "german", "German", "Deutsch"])
+def test_another_name_of_a_language_gets_its_tag(project: Project, name: str) -> None:
+    with pytest.raises(BuildError, match=rf"'{name}' is not a language tag\. Use de$"):
+        project.translate(name)
+    assert "Language: fil" in project.translate("fil")
+
+
 def test_a_language_has_one_file(project: Project) -> None:
     project.write("", "pt_BR")
     project.write("", "pt-BR")

@@ -45,7 +45,8 @@ def pgettext(context: str, message: str, /, **values: object) -> str:
 def localize(text: str) -> str:
     """Translate a text that the State has made, such as `str(refusal)`. The shell does so itself.
 
-    An unknown text is returned unchanged. Do not pass what users have written.
+    Its numbers and dates are written as in the page's language. An unknown text keeps its words.
+    Do not pass what users have written.
     """
     return _language.localize(text)
 

@@ -6,6 +6,7 @@ A page has one language from its start to its end, so that is a global, as in `g
 from __future__ import annotations
 
 import re
+import unicodedata
 from collections.abc import Callable, Iterable, Mapping
 from decimal import Decimal
 from functools import cache
@@ -23,11 +24,13 @@ from wraft.web._i18n.catalogue import (
     values_in,
 )
 from wraft.web._i18n.formats import Moment, Number, backend, date_text, number_text, value_text
+from wraft.web._i18n.state_values import rewritten, typed_values_in
 
 DEFAULT_NOUN: Final = "document"
 
 _ISOLATE: Final = "\N{FIRST STRONG ISOLATE}{}\N{POP DIRECTIONAL ISOLATE}"
 """Keeps a left-to-right name from reordering the right-to-left sentence around it."""
+_NO_ISOLATES: Final = str.maketrans("", "", _ISOLATE.format(""))
 
 
 class Language(msgspec.Struct, frozen=True):
@@ -39,6 +42,8 @@ class Language(msgspec.Struct, frozen=True):
     shell: Catalogue = Catalogue()
     app: Catalogue = Catalogue()
     """Separate from `shell`, because one English word can have several translations."""
+    typed: dict[str, tuple[str, ...]] = {}
+    """By a message of the app's State, translated or not: its numbers' and dates' placeholders."""
 
     def noun(self, word: str) -> Noun:
         """Return the forms of an app's noun, or else those of a general one."""
@@ -52,8 +57,20 @@ class Language(msgspec.Struct, frozen=True):
     def fill(self, template: str, values: Mapping[str, object]) -> str:
         """Replace the placeholders of a message. Without values, braces are ordinary text."""
         if not values:
+            return self.isolated(template)
+        shown = {name: self._shown(value) for name, value in values.items()}
+        return self.isolated(template).format_map(shown)
+
+    def isolated(self, template: str) -> str:
+        """Isolate an untranslated message in a right-to-left page, which would move its full stop.
+
+        Its letters decide, because the app's own text may be written in either direction.
+        """
+        if self.direction == "ltr":
             return template
-        return template.format_map({name: self._shown(value) for name, value in values.items()})
+        directions = set(map(unicodedata.bidirectional, re.sub(r"\{[^{}]*\}", "", template)))
+        is_foreign = "L" in directions and not directions & {"R", "AL"}
+        return _ISOLATE.format(template) if is_foreign else template
 
     def _shown(self, value: object) -> object:
         if isinstance(value, str) and self.direction == "rtl":
@@ -148,22 +165,35 @@ def _plural_rule(expression: str) -> Callable[[int], int]:
     return rule
 
 
+def without_isolates(text: str) -> str:
+    """Remove the invisible marks that a message has in a right-to-left page."""
+    return text.translate(_NO_ISOLATES)
+
+
 def localize(text: str) -> str:
-    """Translate a finished text that a State has made. An unknown one is returned unchanged.
+    """Translate a finished text that a State has made. An unknown one keeps its words.
 
     The State cannot translate, because all members must compute the same text. So this finds the
     message that the text was made from: the longest one that matches.
     """
-    matches = [
-        (len(text) - sum(map(len, values.values())), forms[0], values)
+    translations = [
+        (template, forms[0])
         for catalogue in (_current.app, _current.shell)
         for template, forms in catalogue.messages.get(STATE, {}).items()
+    ]
+    translations += [(template, template) for template in _current.typed]
+    matches = [
+        (len(text) - sum(map(len, values.values())), template, translation, values)
+        for template, translation in translations
         if (values := values_in(text, template)) is not None
     ]
     if not matches:
-        return text
-    _, translation, values = max(matches, key=lambda match: match[0])
-    return _current.fill(translation, values) if values else translation.format()
+        return _current.isolated(text)
+    _, template, translation, values = max(matches, key=lambda match: match[0])
+    if typed := _current.typed.get(template):
+        values = typed_values_in(text, template, typed) or values
+        values |= {name: rewritten(_current.tag, values[name]) for name in typed}
+    return _current.fill(translation if values else translation.format(), values)
 
 
 def format_number(value: Number, /, **options: object) -> str:
@@ -172,7 +202,7 @@ def format_number(value: Number, /, **options: object) -> str:
     For example, `format_number(price, style="currency", currency="EUR")`. A `Decimal` or an `int`
     is exact at any size. Without options, a `Decimal` keeps its places and a `float` gets up to 3.
 
-    :param options: those of JavaScript's `Intl.NumberFormat`
+    :param options: those of JavaScript's `Intl.NumberFormat()`
     """
     return number_text(_current.tag, value, options)
 
@@ -183,7 +213,7 @@ def format_date(value: Moment | float, /, **options: object) -> str:
     For example, `format_date(day, dateStyle="full")`. Unix seconds and an aware `datetime` are
     shown in the device's time zone. A `date`, a `time` and a naive `datetime` are never shifted.
 
-    :param options: those of JavaScript's `Intl.DateTimeFormat`
+    :param options: those of JavaScript's `Intl.DateTimeFormat()`
     """
     return date_text(_current.tag, value, options)
 
@@ -191,7 +221,7 @@ def format_date(value: Moment | float, /, **options: object) -> str:
 def format_list(items: Iterable[str], /, **options: object) -> str:
     """Join texts as the page's language does: "Ann, Ben und Cem". Without one, join with commas.
 
-    :param options: those of JavaScript's `Intl.ListFormat`, such as `type="disjunction"` for "or"
+    :param options: those of JavaScript's `Intl.ListFormat()`, such as `type="disjunction"` for "or"
     """
     if not _current.tag:
         return ", ".join(items)

@@ -16,7 +16,12 @@ from wraft.web._i18n.language import DEFAULT_NOUN, Language
 from wraft.web._tools.builder import BuildError, Say
 from wraft.web._tools.builder.project import LOCALES, App, translation_files
 from wraft.web._tools.builder.translation.checks import problem_in
-from wraft.web._tools.builder.translation.extraction import WEB, app_messages, shell_messages
+from wraft.web._tools.builder.translation.extraction import (
+    WEB,
+    app_messages,
+    app_sources,
+    shell_messages,
+)
 from wraft.web._tools.builder.translation.po_file import (
     COUNTS,
     PoFile,
@@ -24,6 +29,7 @@ from wraft.web._tools.builder.translation.po_file import (
     is_translated,
     key_of,
 )
+from wraft.web._tools.builder.translation.state_messages import typed_placeholders
 from wraft.web._tools.builder.translation.tags import base_of, locale_of, parse_tag, without_region
 
 __all__ = ["SHELL_LOCALES", "languages_of", "name_of", "shell_messages", "update_translations"]
@@ -97,6 +103,7 @@ class _Translations:
             for tag in dict.fromkeys([self._source, *sorted(paths), *new_tags])
         }
         self.own = [message for message in app_messages(app) if message.id]
+        self._typed = typed_placeholders(app_sources(app))
 
     def language(self, tag: str) -> Language:
         """A regional language gets what it lacks from the general one."""
@@ -124,7 +131,11 @@ class _Translations:
         if not all(app.forms(context, self._app.noun) for context in _noun_contexts(tag)):
             app.messages.pop(NOUN, None)  # Other words would not agree with it.
         is_rtl = locale_of(tag).text_direction == "rtl"
-        return Language(tag, "rtl" if is_rtl else "ltr", reduce(_overlaid, shell), app)
+        # From right to left, an untranslated text must be told from its values, too.
+        typed = {text: names for text, names in self._typed.items() if names or is_rtl}
+        if base_of(tag) == _ENGLISH == base_of(self._source):
+            typed = {}  # Python's notation will do, and the page needs no download.
+        return Language(tag, "rtl" if is_rtl else "ltr", reduce(_overlaid, shell), app, typed)
 
     def offered(self, tag: str) -> list[Message]:
         """Return the messages that a language's file lists."""

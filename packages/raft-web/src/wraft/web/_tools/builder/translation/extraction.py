@@ -66,18 +66,25 @@ def app_messages(app: App) -> Catalog:
 
     :raises BuildError: a file has a syntax error, or a message that cannot be translated
     """
-    paths = {path: path.relative_to(app.folder) for path in files_of(app.folder)}
-    sources = [
-        Source(path, name.as_posix())
-        for path, name in paths.items()
-        if path.suffix == ".py" and "_releases" not in name.parts
-    ]
     settings = [
         Message(text, auto_comments=[f"The app's {setting}."])
         for setting, text in (("title", app.title), ("description", app.description))
     ]
     noun = [] if app.noun == DEFAULT_NOUN else _noun_messages(app.noun)
-    return _template(noun, settings, _python_messages(sources))
+    return _template(noun, settings, _python_messages(app_sources(app)))
+
+
+def app_sources(app: App) -> list[Source]:
+    """Return an app's Python files, without saved releases.
+
+    :raises BuildError: one has a syntax error
+    """
+    paths = {path: path.relative_to(app.folder) for path in files_of(app.folder)}
+    return [
+        Source(path, name.as_posix())
+        for path, name in paths.items()
+        if path.suffix == ".py" and "_releases" not in name.parts
+    ]
 
 
 def _with_messages(folder: Path) -> list[Path]:

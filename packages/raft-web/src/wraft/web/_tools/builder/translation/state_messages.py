@@ -8,7 +8,7 @@ from __future__ import annotations
 import ast
 import re
 from collections.abc import Iterator, Sequence
-from itertools import count
+from itertools import count, takewhile
 from string import Formatter
 from typing import Final
 
@@ -16,6 +16,7 @@ from babel.messages import Message
 
 from wraft.web._i18n.catalogue import STATE
 from wraft.web._tools.builder.translation.sources import Source, name_in
+from wraft.web._tools.builder.translation.value_types import ValueTypes
 
 _MARK: Final = re.compile(r"#\s*i18n\b")
 
@@ -23,15 +24,49 @@ _Text = list[str | ast.expr]
 """Literal parts, and the expressions between them."""
 
 
+class _Field(ast.FormattedValue):
+    """A field of `str.format`, which is named after its placeholder instead of its argument."""
+
+    filled: ast.FormattedValue
+    """The same field in an f-string."""
+
+
 def state_messages(sources: Sequence[Source]) -> Iterator[Message]:
     """Yield the messages of files that may use each other's constants and classes."""
+    for source, text, lines in _all_texts(sources):
+        yield source.message(_template(text), STATE, *lines)
+
+
+def typed_placeholders(sources: Sequence[Source]) -> dict[str, tuple[str, ...]]:
+    """Return each message with those of its placeholders that are numbers or dates.
+
+    A page cannot tell apart messages with the same words, so all of these must agree.
+    """
+    types = ValueTypes(sources)
+    templates: dict[str, tuple[str, ...]] = {}
+    untyped: set[tuple[tuple[str, ...], int]] = set()
+    for _, text, _ in _all_texts(sources):
+        words = templates[_template(text)] = _words(text)
+        fields = (part for part in text if not isinstance(part, str))
+        for index, field in enumerate(fields):
+            if not types.is_number_or_date(field.filled if isinstance(field, _Field) else field):
+                untyped.add((words, index))
+    typed = {}
+    for template, words in templates.items():
+        names = [name for _, name, _, _ in Formatter().parse(template) if name]
+        texts = {name for index, name in enumerate(names) if (words, index) in untyped}
+        typed[template] = tuple(sorted({*names} - texts))
+    return typed
+
+
+def _all_texts(sources: Sequence[Source]) -> Iterator[tuple[Source, _Text, tuple[int, ...]]]:
     refusals = _refusal_classes(sources)
     for source in sources:
         found = [*_refused_texts(source, sources, refusals), *_marked_texts(source)]
         for text, lines in found:
             # A template without a word would match texts that are not its own.
             if any(isinstance(part, str) and any(map(str.isalpha, part)) for part in text):
-                yield source.message(_template(text), STATE, *lines)
+                yield source, text, lines
 
 
 # --- refusals -------------------------------------------------------------------------------------
@@ -106,9 +141,9 @@ def _values_of(node: ast.expr, source: Source, sources: Sequence[Source]) -> lis
         case ast.Name() | ast.Attribute():
             return _assigned(node, source, sources)
         case ast.Call(func=ast.Attribute(value=template, attr="format")):
-            values = _values_of(template, source, sources)
             return [
-                ast.Call(ast.Attribute(value, "format", ast.Load()), [], []) for value in values
+                ast.Call(ast.Attribute(value, "format", ast.Load()), node.args, node.keywords)
+                for value in _values_of(template, source, sources)
             ]
         case _:
             return [node]
@@ -189,19 +224,29 @@ def _texts(node: ast.expr) -> list[_Text]:
             if starts or ends:
                 return [start + end for start in starts or [[left]] for end in ends or [[right]]]
         case ast.Call(func=ast.Attribute(value=ast.Constant(value=str(text)), attr="format")):
-            return _format_texts(text)
+            return _format_texts(text, node)
     return []
 
 
-def _format_texts(template: str) -> list[_Text]:
+def _format_texts(template: str, call: ast.Call) -> list[_Text]:
     text: _Text = []
+    positional = takewhile(lambda argument: not isinstance(argument, ast.Starred), call.args)
+    arguments = {str(index): argument for index, argument in enumerate(positional)}
+    arguments |= {keyword.arg: keyword.value for keyword in call.keywords if keyword.arg}
+    numbers = map(str, count())
     try:
-        for literal, field, spec, _ in Formatter().parse(template):
+        for literal, field, spec, conversion in Formatter().parse(template):
             text.append(literal)
             if field is not None:
                 name = ast.Name(field.rpartition(".")[2], ast.Load())
                 identity = ast.Constant(f"{field or len(text)}:{spec}")
-                text.append(ast.FormattedValue(name, -1, identity))
+                part = _Field(name, -1, identity)
+                part.filled = ast.FormattedValue(
+                    arguments.get(field or next(numbers), ast.Constant(None)),
+                    ord(conversion) if conversion else -1,
+                    ast.JoinedStr([ast.Constant(spec)]),
+                )
+                text.append(part)
     except ValueError:  # The command fails too, so nobody sees this text.
         return []
     return [text]
@@ -221,6 +266,17 @@ def _template(text: _Text) -> str:
             names[key] = next(free for free in candidates if free not in names.values())
         parts.append(f"{{{names[key]}}}")
     return "".join(parts)
+
+
+def _words(text: _Text) -> tuple[str, ...]:
+    """Return what stands before, between and after the values."""
+    words = [""]
+    for part in text:
+        if isinstance(part, str):
+            words[-1] += part
+        else:
+            words.append("")
+    return tuple(words)
 
 
 def _placeholder(node: ast.expr) -> str:

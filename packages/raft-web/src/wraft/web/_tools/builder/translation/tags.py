@@ -6,7 +6,8 @@ import re
 from contextlib import suppress
 from typing import Final
 
-from babel import Locale, UnknownLocaleError
+from babel import Locale, UnknownLocaleError, localedata
+from babel.core import get_global
 
 from wraft.web._tools.builder import BuildError
 
@@ -22,9 +23,24 @@ def parse_tag(text: str, place: object) -> str:
     if match := _TAG.fullmatch(text.lower().replace("_", "-")):
         language, script, region = match.groups("")
         with suppress(UnknownLocaleError):
-            Locale.parse(language)
-            return "-".join(filter(None, (language, script.title(), region.upper())))
+            # Babel also knows `deu`, but no browser asks for that.
+            if len(Locale.parse(language).language) >= len(language):
+                return "-".join(filter(None, (language, script.title(), region.upper())))
+    if meant := _tag_meant_by(text):
+        raise BuildError(f"{place}: {text!r} is not a language tag. Use {meant}")
     raise BuildError(f"{place}: {text!r} is not a language. Use a tag such as de, pt-BR or zh-Hant")
+
+
+def _tag_meant_by(text: str) -> str:
+    """Return `de` for `deu`, `ger`, `German` and `Deutsch`; "" if there is no such language."""
+    word, *rest = re.split("[-_]", text.lower())
+    names = {name.lower(): code for code, name in Locale("en").languages.items()}
+    if word.isalpha() and localedata.exists(code := word[:2]):
+        names[(Locale(code).display_name or "").lower()] = code
+    language = names.get(word) or get_global("language_aliases").get(word, "")
+    if not (language.isalpha() and localedata.exists(language)):
+        return ""
+    return "-".join([language, *(part.upper() if len(part) < 4 else part.title() for part in rest)])
 
 
 def base_of(tag: str) -> str:
