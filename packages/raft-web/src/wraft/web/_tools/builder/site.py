@@ -107,7 +107,7 @@ def _translate(app: App, options: Options, say: Say) -> list[Translation]:
     def translate(language: Language) -> Translation:
         is_drawn = app.view is None and not options.is_local
         view = empty_view(app, say, language) if is_drawn else ""
-        if not (language.shell.messages or language.app.messages):
+        if not (language.shell.messages or language.app.messages or language.typed):
             return Translation(language, empty_view=view)
         content = msgspec.json.encode(language)
         # By its name, the service worker recognizes the catalogue of a language in each version.

@@ -59,7 +59,7 @@ class Wording:
 
         def translate(language: Language) -> str:
             noun = language.noun(self._noun)
-            template = (language.shell.forms("", message) or (message,))[0]
+            template = language.isolated((language.shell.forms("", message) or (message,))[0])
             parts = []
             for literal, name, variants, _ in Formatter().parse(template):
                 known = {None: "", "nouns": noun.plural}.get(name, f"{{{name}}}")
