@@ -9,9 +9,16 @@ from decimal import Decimal
 import pytest
 
 from tests.unit.web.speaking import speaking
+from wraft.core import Refused
 from wraft.web import _i18n as shell
 from wraft.web import html as h
 from wraft.web._i18n.catalogue import NOUN, NOUN_GENDER, NOUN_PLURAL, STATE, Catalogue, values_in
+from wraft.web._i18n.language import current
+from wraft.web._shell.model.identity import initials
+from wraft.web._shell.names import translated_name
+from wraft.web._shell.storage.data_file import file_name
+from wraft.web._shell.ui.messages import error_text
+from wraft.web._tools.builder.wording import Wording
 from wraft.web.i18n import _, format_date, format_list, format_number, localize, ngettext, pgettext
 
 POLISH = "n==1 ? 0 : n%10>=2 && n%10<=4 && (n%100<10 || n%100>=20) ? 1 : 2"
@@ -134,3 +141,24 @@ def test_formats_take_the_options_of_intl() -> None:
         assert format_list("abc") == "a, b und c"
         assert format_list("ab", type="disjunction") == "a oder b"
     assert [format_number(1200), format_list("abc")] == ["1,200", "a, b, c"]
+
+
+def test_an_untranslated_message_keeps_its_direction() -> None:
+    hebrew = "{name} נשמר."
+    with speaking("he", direction="rtl", app=Catalogue({"": {"Saved {name}.": (hebrew,)}})):
+        assert _("Saved.") == localize("Saved.") == "\u2068Saved.\u2069"
+        assert shell._("{n} left.", n=2) == "\u20682 left.\u2069"
+        assert _("Saved {name}.", name="a") == _(hebrew, name="a") == "\u2068a\u2069 נשמר."
+        assert [localize(""), localize("Ann נשמר.")] == ["", "Ann נשמר."]
+    with speaking("de"):
+        assert _("Saved.") == "Saved."
+
+
+def test_the_shell_can_use_an_isolated_message() -> None:
+    with speaking("he", direction="rtl"):
+        assert initials(shell._("Somebody")) == "S"
+        assert translated_name("Brave Wren") == "Brave Wren"
+        assert file_name("") == "data.json"
+        assert error_text(Refused("Full.")) == "\u2068Full\u2069"
+        page = Wording([current()]).translate("<p data-i18n>Wait.</p>")
+        assert page == "<p>\u2068Wait.\u2069</p>"

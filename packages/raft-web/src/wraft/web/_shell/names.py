@@ -6,7 +6,7 @@ They are stored and sent in English, and each device shows them in its own langu
 from binascii import crc32
 from typing import Final
 
-from wraft.web._i18n import N_, _
+from wraft.web._i18n import N_, _, without_isolates
 
 # Translators: Each of these words is combined with each animal, to name a person. Keep the order
 # and the "|". All pairs must be correct, so use the form for the gender of your animals.
@@ -20,8 +20,6 @@ _ANIMALS: Final = N_(
     "Badger|Bear|Beaver|Crane|Deer|Dolphin|Falcon|Finch|Fox|Hare|Hedgehog|Heron|Kestrel|Koala|Lark|"
     "Lynx|Mole|Otter|Owl|Panda|Penguin|Puffin|Robin|Seal|Sparrow|Squirrel|Swan|Turtle|Whale|Wren"
 )
-
-_NO_ISOLATES: Final = str.maketrans("", "", "\N{FIRST STRONG ISOLATE}\N{POP DIRECTIONAL ISOLATE}")
 
 
 def generated_name(person: str) -> str:
@@ -39,7 +37,7 @@ def translated_name(name: str) -> str:
         return name
     # Translators: The name of a person who has not chosen one, such as "Quiet Otter".
     text = _("{adjective} {animal}", adjective=adjective, animal=animal)
-    return text.translate(_NO_ISOLATES)  # They would be taken for its initials.
+    return without_isolates(text)  # Those of an untranslated list have been split up.
 
 
 def _translated_word(word: str, words: str) -> str:

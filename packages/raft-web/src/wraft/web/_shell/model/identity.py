@@ -19,7 +19,7 @@ import msgspec
 from msgspec.structs import asdict, replace
 
 from wraft.transport.common import JsonDecoder
-from wraft.web._i18n import N_, _
+from wraft.web._i18n import N_, _, without_isolates
 from wraft.web._shell.model.consent import Consent, Request
 from wraft.web._shell.model.ownership import Ownership
 from wraft.web._shell.names import generated_name, translated_name
@@ -93,7 +93,7 @@ def _comparable(name: str) -> str:
 
 def initials(name: str) -> str:
     """Return one or two letters for a name: "QO" for "Quiet Otter"."""
-    words = name.split()
+    words = without_isolates(name).split()
     return "".join(map(_first_grapheme, words[:1] + words[1:][-1:])).upper()
 
 

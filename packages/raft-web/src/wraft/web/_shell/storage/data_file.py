@@ -34,7 +34,7 @@ from wraft.core.unstable import (
 )
 from wraft.transport.common import JsonDecoder, Kind
 from wraft.transport.common.decoding import JsonCount
-from wraft.web._i18n import _, pgettext
+from wraft.web._i18n import _, pgettext, without_isolates
 from wraft.web._shell.storage.people import PERSON, Listing, people_in
 
 _log = logging.getLogger("wraft.web")
@@ -74,7 +74,7 @@ def file_name(title: str) -> str:
     marks = "".join(char for char in title if unicodedata.category(char).startswith("M"))
     name = "-".join(re.findall(rf"\w[\w{marks}]*", title))[:_MAX_FILE_NAME]
     # Translators: The name of a saved file that has no title.
-    return (name or pgettext("file name", "data")) + ".json"
+    return (name or without_isolates(pgettext("file name", "data"))) + ".json"
 
 
 def encode_file(app: str, contents: Contents, kind: Kind = Kind.DEVICES) -> str:

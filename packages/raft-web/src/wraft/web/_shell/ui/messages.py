@@ -208,8 +208,9 @@ def error_text(error: BaseException) -> str:
 
     Only a refusal is translated. Any other error is a technical detail.
     """
-    text = localize(str(error)) if isinstance(error, Refused) else str(error)
-    return text.strip().rstrip(".") or type(error).__name__
+    text = (localize(str(error)) if isinstance(error, Refused) else str(error)).strip()
+    words = text.removesuffix("\N{POP DIRECTIONAL ISOLATE}")
+    return words.rstrip(".") + text[len(words) :] or type(error).__name__
 
 
 def translation_or(english: str, message: str, /, **values: object) -> str:
@@ -220,4 +221,5 @@ def translation_or(english: str, message: str, /, **values: object) -> str:
 
     :param message: marked with `N_`
     """
-    return _(message, **values) if current().shell.forms("", message) else english
+    is_translated = current().shell.forms("", message)
+    return _(message, **values) if is_translated else current().isolated(english)
