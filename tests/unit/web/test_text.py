@@ -74,8 +74,8 @@ def test_rows_and_cells(pasted: str, expected: list[str]) -> None:
     [
         ("1.\tMilch\na.\tfett\nii.\tfrisch\n2.\tBrot", ["Milch", "fett", "frisch", "Brot"]),
         ("1)\tBuy milk\n2)\tBuy tea", ["Buy milk", "Buy tea"]),
-        ("1. Milch\n2. Brot\n\n---\n* * *\n3. Eier", ["Milch", "Brot", "Eier"]),
-        ("1. A\n   1. B\n   2. C\n2. [ ] D\n   - E", ["A", "B", "C", "D", "E"]),
+        ("1.\tMilch\n2.\tBrot\n\n---\n* * *\n3.\tEier", ["Milch", "Brot", "Eier"]),
+        ("1.\tA\n   1.\tB\n   2.\tC\n2.\t[ ] D\n   - E", ["A", "B", "C", "D", "E"]),
         ("- 5 eggs\n- Milk", ["5 eggs", "Milk"]),
         ("Shopping\n- Milk\n• 5 eggs", ["Shopping", "Milk", "5 eggs"]),
     ],
@@ -87,7 +87,11 @@ def test_numbering_and_rules_are_removed(pasted: str, expected: list[str]) -> No
 @pytest.mark.parametrize(
     "pasted",
     [
-        *["1. Mai\n2. Juni", "1. Mai Ann\n2. Mai Ben\n3. Mai Cem", "1. Mai\n1. Juni\n1. Juli"],
+        *[
+            "1. Mai\n2. Juni\n3. Oktober",
+            "1. Mai Ann\n2. Mai Ben\n3. Mai Cem",
+            "1. Mai\n1. Juni\n1. Juli",
+        ],
         *["1. Mai\n3. Oktober\n24. Dezember", "1.\tMai\n2.\tMai", "24.\tDezember", "A.\tMüller"],
         *["1\tMilch\n2\tBrot\n3\tEier", "1.\tAnn\t12\n2.\tBen\t9", "a. m.", "--", "--- Tea"],
         *["- 5 Grad\nwarm anziehen", "* 1950\n† 2020", "\u2013 €5", "- 5 Grad\n* 1950"],

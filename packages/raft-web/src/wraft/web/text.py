@@ -42,11 +42,8 @@ _AMOUNT: Final = re.compile(r"[^\S\t]+[$€£]?\d")
 _RULE: Final = re.compile(r"([-*_=])(?: ?\1){2,}")
 
 # A further tab shows a table. A capital letter may be somebody's initial.
-_NUMBERED: Final = re.compile(
-    r"(?P<indent>\s*)(?P<number>[0-9]{1,4})[.)](?P<gap>\t|[ \xa0]+)(?P<text>\S[^\t]*)"
-)
+_NUMBERED: Final = re.compile(r"(?P<indent>\s*)(?P<number>[0-9]{1,4})[.)]\t(?P<text>\S[^\t]*)")
 _LETTERED: Final = re.compile(r"\s*\(?(?:[a-z]|[ivx]{2,5})[.)]\t(?P<text>\S[^\t]*)")
-_MIN_NUMBERED_LINES: Final = 3
 
 # `csv` cannot read a text that may not be a table: it drops the quotes of `"Dune" by Herbert`, and
 # after a quote that is never closed, it joins all the remaining lines.
@@ -77,10 +74,8 @@ def split_list(text: str) -> list[ListItem]:
     What may be data stays:
 
     - A dash or ``*`` before a number, as in ``- 5 °C``, unless another line starts with it too.
-    - Numbers that do not count from 1, or lack a ``.`` or ``)``, or that only tell equal texts
-      apart, as in ``1. Mai`` and ``2. Mai``.
-    - Numbers before a space instead of Word's tab, unless there are three or more, and each has a
-      different word after it.
+    - Numbers, as in the date ``1. Mai``, unless they count from 1, end in ``.`` or ``)`` and Word's
+      tab, and precede different texts.
     - Letters, except lowercase ones before a tab.
     """
     table = _QUOTED_CELL.sub(_unquote, "\n".join(text.removeprefix("\ufeff").splitlines()))
@@ -113,11 +108,7 @@ def _is_numbering(lines: list[re.Match[str]]) -> bool:
     steps = (step for numbers in levels.values() for step in pairwise(numbers))
     if not all(number == before + 1 or number == 1 < before for before, number in steps):
         return False
-    if all(line["gap"] == "\t" for line in lines):
-        return len({line["text"] for line in lines}) == len(lines)
-    texts = (_item(line["text"], Counter()).text for line in lines)
-    first_words = {re.split(r"\W", text, maxsplit=1)[0] or text for text in texts}
-    return len(first_words) == len(lines) >= _MIN_NUMBERED_LINES
+    return len({line["text"] for line in lines}) == len(lines)
 
 
 def _item(row: str, signs: Counter[str]) -> ListItem:
