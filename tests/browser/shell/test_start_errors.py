@@ -107,12 +107,15 @@ def test_missing_settings_are_reported(context: BrowserContext, open_page: OpenP
 
 
 @pytest.mark.nightly
-def test_a_stray_comma_in_the_settings_is_located(site: Site, open_page: OpenPage) -> None:
-    site.add("/site.json", '\ufeff{\n"hosts": [],}')
+@pytest.mark.parametrize("text", ['\ufeff{\n"hosts": [],}', '{\n"hosts": [1,]}'])
+def test_a_stray_comma_in_the_settings_is_located(
+    site: Site, open_page: OpenPage, text: str
+) -> None:
+    site.add("/site.json", text)
     page = open_page(allow_errors=True)
     wait_for(page, "error")
-    expect(page.get_by_test_id("error-text")).to_contain_text("site.json is not valid JSON")
-    expect(page.get_by_test_id("error-text")).to_contain_text("line 2 column 13")
+    expect(page.get_by_test_id("error-text")).to_contain_text("site.json has a mistake")
+    expect(page.get_by_test_id("error-text")).to_contain_text("line 2, column 13")
 
 
 @pytest.mark.nightly

@@ -79,3 +79,9 @@ def test_shared_pages_have_the_languages_of_all_apps() -> None:
     assert [language["tag"] for language in table(made)["languages"]] == ["en", "de"]
     assert ["Shared apps", "Gemeinsame Apps"] in texts(made)
     assert "Notizen" in Reader(made).text
+
+
+def test_a_picture_is_hidden_where_the_app_would_show_other_words() -> None:
+    made = front_page([APP], "", {"x": "x.webp"}, {"x": [ENGLISH, GERMAN]})
+    assert '<img src="x.webp" alt="" data-hidden-in="de">' in made
+    assert '[lang="de"] [data-hidden-in~="de"] { display: none !important }' in made

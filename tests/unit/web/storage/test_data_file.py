@@ -122,7 +122,7 @@ def test_a_file_with_a_renamed_field_is_refused_or_migrated(
         ('{"app": "todo", "release": 2}', "damaged"),
         (
             file(state={**FIELDS, "todos": []}),
-            "damaged .Expected `object`, got `array` - at `..todos`",
+            "^This file is damaged at “todos”.$",
         ),
         (file(state={**FIELDS, "revision": 2**64}), "damaged"),
         (file(timers={1: [0, ""]}), "damaged"),

@@ -90,10 +90,7 @@ async function loadSite() {
   }
   return parseSettings(response).catch((error) => {
     if (!(error instanceof SyntaxError)) throw error;
-    throw new CannotRun(
-      error.message,
-      _("The owner of the site must correct it and save it as UTF-8."),
-    );
+    throw new CannotRun(error.message, _("The owner of the site must correct it."));
   });
 }
 

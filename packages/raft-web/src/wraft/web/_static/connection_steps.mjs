@@ -136,7 +136,7 @@ async function reachSite(way) {
     if (site || !(error instanceof SyntaxError)) throw offline;
     throw new Failed(error.message, {
       visitor: _("Tell the owner of the site."),
-      owner: "Correct site.json and save it as UTF-8.",
+      owner: "Correct site.json.",
       stops: true,
     });
   }

@@ -36,15 +36,32 @@ export async function fetchSettings() {
   return response;
 }
 
+// Returns the line and column of a mistake in JSON, or nothing. Safari never reports them, and
+// Chrome does not for a stray comma in an array.
+function locate(text, error) {
+  const reported = /line (\d+) column (\d+)/.exec(error.message);
+  if (reported) return reported.slice(1);
+  const lines = /^.*?,\s*[,\]}]/s.exec(text)?.[0].split("\n");
+  return lines ? [lines.length, lines.at(-1).length] : [];
+}
+
+function describe(text, error) {
+  const [line, column] = locate(text, error);
+  if (!line) return _("The file site.json is not valid JSON, or was not saved as UTF-8.");
+  return _("The file site.json has a mistake at or just before line {line}, column {column}.", {
+    line,
+    column,
+  });
+}
+
 // Parses that response. A `SyntaxError` names the file, and says where the mistake is.
 export async function parseSettings(response) {
   const text = await response.text(); // without a BOM
   try {
     return JSON.parse(text);
   } catch (error) {
-    throw new SyntaxError(
-      _("The file site.json is not valid JSON in UTF-8 ({error}).", { error: error.message }),
-    );
+    console.warn("site.json:", error.message);
+    throw new SyntaxError(describe(text, error));
   }
 }
 

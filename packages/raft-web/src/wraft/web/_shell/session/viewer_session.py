@@ -27,6 +27,7 @@ from wraft.web._shell.storage.data_file import decode_file, encode_file
 from wraft.web._shell.ui.bar import banners_view, opening_view
 from wraft.web._shell.ui.errors import ErrorScreen, outdated_notice, refusal_text
 from wraft.web._shell.ui.facts import Opening
+from wraft.web._shell.ui.language_choice import language_choice
 from wraft.web._shell.ui.messages import translation_or
 from wraft.web._shell.ui.obstacles import viewer_misread_banner
 from wraft.web._shell.ui.opening import STUCK_AFTER
@@ -192,7 +193,7 @@ class ViewerSession:
         )
         return (
             banners_view(_("Notices"), banners, {"save-misread": self._save_file}),
-            h.section(line, class_="bar", aria_label=_("Status")),
+            h.section(line, language_choice(self._document), class_="bar", aria_label=_("Status")),
         )
 
     def _describe(self) -> str:

@@ -46,6 +46,7 @@ _MAX_STATE_BYTES: Final = DEFAULT_QUOTA + DEFAULT_QUOTA // 16
 """The change that fills a state takes it beyond the quota, and its file must still open."""
 _MAX_FILE_NAME: Final = 40  # characters
 _ERROR_OFFSET: Final = re.compile(r"JSON is malformed: .*\(byte (\d+)\)")
+_ERROR_PATH: Final = re.compile(r"`\$\.([^`]+)`$")
 
 _MAX_QUOTED: Final = 100
 """How many characters of a file an error message quotes."""
@@ -125,11 +126,11 @@ def decode_file(text: str, app: str, empty: Any) -> Contents:
     if file.release > releases_of(type(empty)).number:
         raise BadFile(_("A newer version of this page saved this file. Reload the page first."))
     if file.next_timer <= max(file.timers, default=0):
-        raise BadFile(_("This file is damaged (`next_timer` is too low)."))
+        raise BadFile(_damage("next_timer"))
     metadata = {person: msgspec.json.encode(entry) for person, entry in file.people.items()}
     is_too_large = len(msgspec.msgpack.encode(list(metadata.items()))) > MAX_METADATA_BYTES
     if is_too_large or not all(person.startswith(PERSON) for person in metadata):
-        raise BadFile(_("This file is damaged (`people` is too long, or has an invalid id)."))
+        raise BadFile(_damage("people"))
     timeline = Timeline(now=file.now, next_timer=file.next_timer, timers=file.timers)
     try:
         return Contents(_decode_state(file, empty), timeline, metadata)
@@ -142,8 +143,16 @@ def decode_file(text: str, app: str, empty: Any) -> Contents:
             )
         ) from error
     except Exception as error:  # The app's `restore` may raise anything.
-        detail = str(error)[:_MAX_QUOTED]
-        raise BadFile(_("This file is damaged ({detail}).", detail=detail)) from error
+        _log.warning("a file is damaged: %s", error)
+        found = _ERROR_PATH.search(str(error))
+        raise BadFile(_damage(found[1] if found else "")) from error
+
+
+def _damage(place: str) -> str:
+    if not place:
+        return _("This file is damaged.")
+    # Translators: {place} is the name of a field in the file.
+    return _("This file is damaged at “{place}”.", place=place[:_MAX_QUOTED])
 
 
 def require_within_quota(state: Any) -> None:

@@ -1,4 +1,4 @@
-"""The choice of language, in the menu and in the overview. `_static/catalogue.mjs` switches it."""
+"""The choice of language in the menu, overview and viewer. `_static/catalogue.mjs` switches it."""
 
 from __future__ import annotations
 

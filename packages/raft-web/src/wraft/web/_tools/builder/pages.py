@@ -160,9 +160,16 @@ def front_page(
     def text_of(app: App, text: str) -> Text:
         return app_text(text, languages.get(app.name, ()))
 
+    def picture_of(app: App) -> str:
+        if app.name not in pictures:
+            return ""
+        # A picture shows the app's words in its own language.
+        others = html.escape(" ".join(other.tag for other in languages.get(app.name, ())[1:]))
+        return f'<img src="{html.escape(pictures[app.name])}" alt="" data-hidden-in="{others}">'
+
     entries = "\n".join(
         f'<li><a href="{html.escape(app.name)}/">'
-        + (f'<img src="{html.escape(pictures[app.name])}" alt="">' if app.name in pictures else "")
+        + picture_of(app)
         + wording.element("span", text_of(app, app.title))
         + (wording.element("small", text_of(app, app.description)) if app.description else "")
         + "</a><p data-three-windows hidden>"
@@ -189,6 +196,10 @@ def front_page(
         policy=_policy({}),
         static=html.escape(static),
         redirect=redirect,
+        hidden_pictures=" ".join(
+            f'[lang="{tag}"] [data-hidden-in~="{tag}"] {{ display: none !important }}'
+            for tag in (language.tag for language in wording.languages)
+        ),
         apps=entries,
     )
 
