@@ -26,6 +26,7 @@ from wraft.web._shell.page.urls import introducer_urls, other_links, own_link, o
 from wraft.web._shell.ui.clipboard import Clipboard
 from wraft.web._shell.ui.connection import keeper_error_text
 from wraft.web._shell.ui.messages import KIND_NAMES, button, dialog, error_text, line, more_view
+from wraft.web._shell.ui.qr_code import qr_code
 from wraft.web._shell.ui.saving import CHANGING_KIND
 
 if TYPE_CHECKING:
@@ -411,11 +412,8 @@ class Invitation:
         self._make_code()
 
     def _make_code(self) -> None:
-        import segno  # noqa: PLC0415  (a page needs it only when the dialog is opened)
-
         if self._access not in self._codes:
-            code = segno.make_qr(self._urls[self._access], error="m")
-            self._codes[self._access] = code.svg_data_uri(border=2, omitsize=True)
+            self._codes[self._access] = qr_code(self._urls[self._access])
             self._document.redraw()
 
     async def _share(self) -> None:

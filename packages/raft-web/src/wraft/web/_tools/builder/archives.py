@@ -37,6 +37,7 @@ PACKAGES: Final = "site-packages/"
 """Names in an archive are relative to the folder of the standard library. Wheels go here."""
 
 _HOST_ONLY: Final = (
+    "anyio/_backends/_trio.",
     "wraft/core/_release/authoring/",
     "wraft/web/_locales/",
     "wraft/web/_static/",
@@ -44,6 +45,9 @@ _HOST_ONLY: Final = (
     "wraft/web/testing.py",
 )
 """Files that no page can use."""
+
+_FROZEN: Final = ("importlib/_bootstrap.pyc", "importlib/_bootstrap_external.pyc")
+"""Python has these built in under other names, and never reads the files."""
 
 _ALWAYS: Final = (
     "import pyodide.code, pyodide.ffi.wrappers, importlib.machinery, zipimport, random",
@@ -106,7 +110,7 @@ def pack(pyodide: Pyodide, shell: Program, apps: Sequence[Program]) -> Archives:
         for names in _trace(pyodide, stdlib, wheels, programs)
     )
     ours = {file: shared[file] for file in shared if file.startswith(f"{PACKAGES}wraft/")}
-    others = {file: shared[file] for file in shared if file not in ours}
+    others = {file: shared[file] for file in shared if file not in ours and file not in _FROZEN}
     others["sitecustomize.py"] = Path(__file__).with_name("sitecustomize.py").read_bytes()
     others[f"left-out/{STDLIB}.txt"] = _module_list(standard)
     ours[f"left-out/{MODULES}.txt"] = _module_list(packages)

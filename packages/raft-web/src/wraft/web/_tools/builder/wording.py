@@ -95,12 +95,21 @@ class Wording:
 
         return _MARKED.sub(replace, template)
 
-    def messages_of(self, scripts: Sequence[str]) -> dict[str, list[str]]:
-        """Return the messages of these files in `_static`, each in all of the page's languages."""
+    def messages_of(self, scripts: Sequence[str]) -> dict[str, list[str | None]]:
+        """Return the messages of these files in `_static`, each in all of the page's languages.
+
+        None stands for the message itself.
+        """
         files = {f"_static/{name}" for name in scripts}
         found = (
             str(message.id)
             for message in shell_messages()
             if any(file in files for file, _ in message.locations)
         )
-        return {message: list(map(self.message(message), self.languages)) for message in found}
+        return {
+            message: [
+                None if text == message else text
+                for text in map(self.message(message), self.languages)
+            ]
+            for message in found
+        }
