@@ -65,7 +65,8 @@ _PRELOADED: Final = "wraft.web._shell.preloaded"
 _SHELL_IMPORTS: Final = (
     f"import {_PRELOADED}, wraft.web._shell.hosts.app_host",
     # Functions import these.
-    "import segno, wraft.transport.webrtc._browser.mqtt",
+    "import wraft.transport.webrtc._browser.mqtt",
+    "from wraft.web._shell.ui.qr_code import load_encoder; load_encoder()",
     # anyio imports each of its parts at the first use.
     "import anyio.abc\nfor name in dir(anyio.abc): getattr(anyio.abc, name)",
     "import anyio\nfor name in dir(anyio): name.startswith('to_') or getattr(anyio, name)",
@@ -372,7 +373,8 @@ def _write_pages(
     if is_demo:
         pages[""] = demo_page(apps, static)
     else:
-        pictures = {app.name: _write_file(out, app, app.picture) for app in apps if app.picture}
+        shown = apps if len(apps) > 1 else ()  # The front page opens a single app at once.
+        pictures = {app.name: _write_file(out, app, app.picture) for app in shown if app.picture}
         pages[""] = front_page(apps, static, pictures, languages)
     kept = [name for name in out.versioned_files() if name not in configs[0]["left_out"]]
     catalogues = {
