@@ -47,6 +47,24 @@ def test_only_an_app_whose_state_imports_a_library_gets_what_finds_its_version(
 
 
 @pytest.mark.nightly
+def test_the_core_keeps_only_the_annotations_that_are_read(
+    pyodide: Pyodide, tmp_path: Path
+) -> None:
+    source = (
+        "class A:\n field: 'Field'\n def __init__(self, a: 'Constructor'): ...\n"
+        " def apply(self, a: 'Applied'): ...\n def other(self, a: 'Unread') -> 'Unread': ..."
+    )
+    wheel = make_wheel(tmp_path, "shell", {"wraft/core/a.py": source, "wraft/web/a.py": source})
+    with open_pyodide(pyodide.cache, print):
+        packed = pack(pyodide, Program([wheel], ["import wraft.core.a, wraft.web.a"]), [])
+    files = split_files(packed.shared["wraft.bin"])
+    core, web = (files[f"site-packages/wraft/{name}/a.pyc"] for name in ("core", "web"))
+    assert all(name in core for name in (b"Field", b"Constructor", b"Applied"))
+    assert b"Unread" not in core
+    assert b"Unread" in web
+
+
+@pytest.mark.nightly
 def test_pages_get_what_they_import_and_each_app_gets_its_own(
     pyodide: Pyodide, tmp_path: Path
 ) -> None:

@@ -8,14 +8,33 @@ import ast, importlib.util, marshal, re, sys, zipfile
 
 UNCHECKED_HASH = importlib.util.MAGIC_NUMBER + (1).to_bytes(4, "little") + bytes(8)
 
+# Each annotated function has a second code object. In these packages, only the annotations of
+# classes, constructors, commands and apply are ever read. Forms read those of wraft.web's handlers.
+UNINSPECTED = re.compile("/site-packages/wraft/(core|storage|transport)/")
+PLAIN_DECORATORS = {"property", "staticmethod", "classmethod"}
+
+def drop_annotations(function):
+    decorators = set(map(ast.unparse, function.decorator_list))
+    if function.name not in ("__init__", "apply") and decorators <= PLAIN_DECORATORS:
+        function.returns = None
+        for node in ast.iter_child_nodes(function.args):
+            if isinstance(node, ast.arg):
+                node.annotation = None
+
 def bytecode(source, path, lean):
     optimize = 2 if lean else 0
-    if lean and "/site-packages/" in path and re.search(rb"\\bassert\\b", source):
-        # The level that drops docstrings would drop these checks too.
-        source, optimize = ast.parse(source), 0
-        for node in ast.walk(source):
-            if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
-                node.value.value = None
+    if lean and "/site-packages/" in path:
+        tree = ast.parse(source)
+        if re.search(rb"\\bassert\\b", source):
+            optimize = 0  # The level that drops docstrings would drop these checks too.
+            for node in ast.walk(tree):
+                if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
+                    node.value.value = None
+        if UNINSPECTED.search(path):
+            for node in ast.walk(tree):
+                if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef)):
+                    drop_annotations(node)
+        source = tree
     code = compile(source, path, "exec", dont_inherit=True, optimize=optimize)
     return UNCHECKED_HASH + marshal.dumps(code)
 
