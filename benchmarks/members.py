@@ -212,7 +212,7 @@ def main() -> None:
     parser.add_argument("--sizes", type=int, nargs="+", default=SIZES)
     parser.add_argument("--seconds", type=float, default=20.0, help="of virtual time (%(default)s)")
     options = parser.parse_args()
-    print("| members | links | messages/s | processor |\n|--:|--:|--:|--:|")
+    print("| members | connections | messages/s | CPU |\n|--:|--:|--:|--:|")
     for size in options.sizes:
         costs = measure(size, options.seconds)
         cells = (
