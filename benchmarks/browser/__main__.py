@@ -22,7 +22,6 @@ from tools.harness.repository import ROOT
 from tools.harness.site import build_site
 
 DOCUMENT = ROOT / "docs/explanation/performance.md"
-FRONT_PAGE = ROOT / "docs/index.md"
 
 
 def parse(arguments: Sequence[str]) -> Options:
@@ -52,7 +51,7 @@ def parse(arguments: Sequence[str]) -> Options:
     add("--out", type=Path, default=ROOT / "build/bench", help="folder for the results")
     add("--compare", type=Path, metavar="FILE", help="compare with an earlier results.json")
     add("--read", type=Path, metavar="FILE", help="show this results.json instead of measuring")
-    add("--write-docs", action="store_true", help="write the figures into the documents")
+    add("--write-docs", action="store_true", help="write the figures into the documentation")
     return parser.parse_args(arguments, Options())
 
 
@@ -98,7 +97,7 @@ def main(arguments: Sequence[str]) -> int:
         if options.read is None:
             write(results, options.out)
         if options.write_docs:
-            document.write(results, DOCUMENT, FRONT_PAGE)
+            document.write(results, DOCUMENT)
     except (BrowserMissing, ClusterFailed, document.NoMarks, ValueError) as error:
         print(f"bench: {error}", file=sys.stderr)
         return 1
