@@ -17,7 +17,8 @@ from sphinx.util.nodes import make_refnode
 
 _NAME: Final = re.compile(r"\w+(\.\w+)+|[A-Z]\w+")
 _NOT_OURS: Final = re.compile(
-    r"(asyncio|click|math|msgspec|prometheus_client|pyodide|KeyboardEvent|context|me|member)\..*"
+    r"(asyncio|click|math|msgspec|prometheus_client|pyodide|str|Intl|KeyboardEvent)\..*"
+    r"|(context|me|member)\..*"
     r"|.*\.(json|toml)"
 )
 """Other projects, variables and files."""
