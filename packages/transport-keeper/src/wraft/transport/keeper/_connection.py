@@ -153,7 +153,7 @@ class KeeperInfo(Struct, frozen=True):
     available_bytes: int = 0
     """The size of the largest state that it has space for, if less than `max_bytes`; else 0."""
     error_code: str = ""
-    """The kind of `error`: a `Rejection.reason`, "forged" or "unsupported"; "" without an error."""
+    """The kind of `error`: the keeper's reason, "forged" or "unsupported"; "" without an error."""
 
 
 class KeeperChanged(Struct, frozen=True, tag=True):
