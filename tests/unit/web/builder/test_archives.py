@@ -54,11 +54,12 @@ def test_the_core_keeps_only_the_annotations_that_are_read(
         "class A:\n field: 'Field'\n def __init__(self, a: 'Constructor'): ...\n"
         " def apply(self, a: 'Applied'): ...\n def other(self, a: 'Unread') -> 'Unread': ..."
     )
-    wheel = make_wheel(tmp_path, "shell", {"wraft/core/a.py": source, "wraft/web/a.py": source})
+    modules = "wraft/core/errors.py", "wraft/web/html.py"
+    wheel = make_wheel(tmp_path, "shell", dict.fromkeys(modules, source))
     with open_pyodide(pyodide.cache, print):
-        packed = pack(pyodide, Program([wheel], ["import wraft.core.a, wraft.web.a"]), [])
+        packed = pack(pyodide, Program([wheel], ["import wraft.core.errors, wraft.web.html"]), [])
     files = split_files(packed.shared["wraft.bin"])
-    core, web = (files[f"site-packages/wraft/{name}/a.pyc"] for name in ("core", "web"))
+    core, web = (files[f"site-packages/{module}c"] for module in modules)
     assert all(name in core for name in (b"Field", b"Constructor", b"Applied"))
     assert b"Unread" not in core
     assert b"Unread" in web

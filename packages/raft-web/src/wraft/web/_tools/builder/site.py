@@ -62,10 +62,11 @@ from wraft.web._tools.builder.wheels import LOCK, Wheelhouse
 from wraft.web._tools.builder.wording import site_languages
 
 _PRELOADED: Final = "wraft.web._shell.preloaded"
+_MQTT: Final = "wraft.transport.webrtc._browser.mqtt"
 _SHELL_IMPORTS: Final = (
     f"import {_PRELOADED}, wraft.web._shell.hosts.app_host",
     # Functions import these.
-    "import wraft.transport.webrtc._browser.mqtt",
+    f"import {_MQTT}",
     "from wraft.web._shell.ui.qr_code import load_encoder; load_encoder()",
     # anyio imports each of its parts at the first use.
     "import anyio.abc\nfor name in dir(anyio.abc): getattr(anyio.abc, name)",
