@@ -49,7 +49,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a backup lacks acknowledged writes",
         "test_a_backup_has_every_acknowledged_write_even_at_a_member_that_is_behind",
-        "core/_admin.py",
+        "core/_api/admin.py",
         "await self.confirm_leader(timeout=timeout)",
         "pass",
     ),

@@ -20,8 +20,8 @@ from unittest.mock import patch
 from tests.product.oracle import BrokenPromise
 from tests.unit.web.builder.index import make_wheel
 from tools.harness.repository import ROOT
+from wraft.core._files.sources import RELEASES
 from wraft.core._release.catalog import releases_in
-from wraft.core._sources import RELEASES
 from wraft.core.unstable import Mode
 from wraft.web._tools.builder.history import RECORD, record_of, restore
 from wraft.web._tools.builder.inspection import release_app

@@ -10,7 +10,7 @@ from tools.purity import check_module
     [
         ("_consensus.raft", "import msgspec\nfrom wraft.core._types import NodeId"),
         ("_consensus.raft", "from random import Random\nimport random\nrng: random.Random"),
-        ("_node", "import time\nimport anyio\nasync def run(): await anyio.sleep(1)"),
+        ("_api.node", "import time\nimport anyio\nasync def run(): await anyio.sleep(1)"),
         ("interfaces", "class Storage:\n    async def load(self): ..."),
         ("_driver.driver", "import logging"),
     ],
@@ -30,7 +30,7 @@ def test_what_can_be_repeated_is_allowed(module: str, source: str) -> None:
         ("import random\nrandom.random()", "must not use random.random"),
         ("open('x')", "must not call open()"),
         ("async def f(): ...", "must not use async"),
-        ("from wraft.core._node import Node", "must not import wraft.core._node"),
+        ("from wraft.core._api.node import Node", "must not import wraft.core._api.node"),
         ("from wraft.core import memory", "must not import wraft.core.memory"),
     ],
 )

@@ -12,10 +12,10 @@ from typing import Any
 from msgspec import Struct
 from msgspec.structs import replace
 
+from wraft.core._files.sources import RELEASES, Sources
 from wraft.core._release.authoring.folder import write_files
 from wraft.core._release.catalog import releases_of
 from wraft.core._release.fingerprint import extract
-from wraft.core._sources import RELEASES, Sources
 
 _STATE = """
 from msgspec import Struct

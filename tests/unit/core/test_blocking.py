@@ -17,8 +17,8 @@ from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import A, Member, member
 from tests.waiting import eventually
 from wraft.core import BlockingNode, Context, Node
-from wraft.core import _threads as clients
-from wraft.core._threads import NodeThread
+from wraft.core._concurrency import threads as clients
+from wraft.core._concurrency.threads import NodeThread
 from wraft.core.errors import (
     CommandFailed,
     NoLeader,

@@ -30,8 +30,8 @@ from msgspec import Struct
 
 from tests.unit.core.state_machine.large import Large
 from wraft.core import Context, RaftError, Refused, command
+from wraft.core._local_state.checks import StateChecks
 from wraft.core._protection.determinism.repetition import check_migrate
-from wraft.core._state_checks import StateChecks
 from wraft.core.errors import CommandFailed, InvalidState, NondeterminismError, StateFailed
 from wraft.testing import Replica, check_state
 

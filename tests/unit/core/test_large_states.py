@@ -30,7 +30,7 @@ class Stock(Struct):
 
 @pytest.mark.parametrize("step", ["snapshot", "digest", "restore"])
 def test_a_long_step_reports_its_progress(step: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("wraft.core._progress_meter._VALUES_PER_REPORT", 100)
+    monkeypatch.setattr("wraft.core._concurrency.progress_meter._VALUES_PER_REPORT", 100)
     machine = StateMachine(Stock([Item({"a"}) for _ in range(2000)]))
     arguments = [machine.snapshot()] if step == "restore" else []
     is_collecting: list[bool] = []

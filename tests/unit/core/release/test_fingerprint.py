@@ -9,9 +9,9 @@ import pytest
 from tests.keyvalue import KeyValue
 from tests.unit.core.releases import builds_in
 from wraft.core import Node
+from wraft.core._files.sources import Sources
 from wraft.core._release.catalog import releases_of
 from wraft.core._release.fingerprint import Code, extract
-from wraft.core._sources import Sources
 from wraft.core.errors import InvalidState
 from wraft.core.unstable import release_state
 

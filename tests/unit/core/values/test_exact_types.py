@@ -13,7 +13,7 @@ from msgspec import UNSET, Meta, Struct, UnsetType, defstruct
 from msgspec.msgpack import encode
 
 from tests.unit.core.state_machine.values import KINDS, Color, Level, Word
-from wraft.core._progress_meter import ProgressMeter
+from wraft.core._concurrency.progress_meter import ProgressMeter
 from wraft.core._values.coercions import ValueChanged, is_exact_number
 from wraft.core._values.equality import find_difference
 from wraft.core._values.exact_types import doubtful_parts, is_plain

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from wraft.coordination import Coordination, _state
+from wraft.core._files.sources import Sources
 from wraft.core._release import catalog
-from wraft.core._sources import Sources
 from wraft.node.cli import ExitCode
 
 OF_MEMBERS = [
@@ -19,7 +19,7 @@ OF_MEMBERS = [
     "cryptography.x509",
     "sqlite3",
     "websockets",
-    "wraft.core._node",
+    "wraft.core._api.node",
     "wraft.core._release.rules",
     "wraft.transport.tcp._transport",
 ]

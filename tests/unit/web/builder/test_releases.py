@@ -15,6 +15,7 @@ from unittest.mock import patch
 import pytest
 
 from tests.unit.web.builder.conftest import REPOSITORY
+from wraft.core._files.sources import Sources
 from wraft.core._release.catalog import (
     read_release,
     release_name,
@@ -22,7 +23,6 @@ from wraft.core._release.catalog import (
     releases_of,
 )
 from wraft.core._release.fingerprint import extract
-from wraft.core._sources import Sources
 from wraft.core._state_machine.timeline import Contents, Timeline
 from wraft.core.unstable import Mode
 from wraft.web._shell.storage.data_file import decode_file, encode_file

@@ -13,7 +13,7 @@ from functools import partial
 from typing import Final, TypeAlias, TypeVar
 
 from wraft.core import NodeId
-from wraft.core._callbacks import resolve
+from wraft.core._concurrency.callbacks import resolve
 from wraft.core._keeper import MAX_FETCH_BYTES, Keeper
 from wraft.core._types import Index, Term
 from wraft.core._wire.codec import encode_header, encode_message

@@ -40,22 +40,22 @@ if tuple(map(int, msgspec.__version__.split(".")[:2])) < (0, 22):
     )
 
 if TYPE_CHECKING:
-    from wraft.core._admin import Admin
-    from wraft.core._node import BlockingNode, Environment, Node
-    from wraft.core._state_checks import StateChecks
-    from wraft.core._viewer import Viewer
+    from wraft.core._api.admin import Admin
+    from wraft.core._api.node import BlockingNode, Environment, Node
+    from wraft.core._api.viewer import Viewer
+    from wraft.core._local_state.checks import StateChecks
     from wraft.core._wire.decoding import MsgpackDecoder
     from wraft.core.status import Status
 else:
     _LAZY = {
-        "Admin": "_admin",
-        "BlockingNode": "_node",
-        "Environment": "_node",
+        "Admin": "_api.admin",
+        "BlockingNode": "_api.node",
+        "Environment": "_api.node",
         "MsgpackDecoder": "_wire.decoding",
-        "Node": "_node",
-        "StateChecks": "_state_checks",
+        "Node": "_api.node",
+        "StateChecks": "_local_state.checks",
         "Status": "status",
-        "Viewer": "_viewer",
+        "Viewer": "_api.viewer",
     }
 
     def __getattr__(name: str) -> object:

@@ -16,7 +16,7 @@ from wraft.core._driver.background import BackgroundRunner
 from wraft.core._driver.driver import Driver
 from wraft.core._driver.durable_queue import OwnerCheck, QueuedCommand
 from wraft.core._journal.startup import prepare_bootstrap
-from wraft.core._replica import LocalReplica
+from wraft.core._local_state.replica import LocalReplica
 from wraft.core._state_machine import Contents, Timeline, Timer
 from wraft.core._types import CLOSED, MAX_METADATA_BYTES, MAX_NAME
 from wraft.core.errors import RaftError, StateFailed

@@ -6,7 +6,6 @@ pending changes, saves files and generates types. Both have the command `wraft r
 
 from typing import TYPE_CHECKING
 
-from wraft.core._callbacks import finish, resolve
 from wraft.core._checks import (
     check_methods,
     check_no_token,
@@ -21,12 +20,13 @@ from wraft.core._commands.codec import Codec
 from wraft.core._commands.defaults import changed_defaults, with_defaults
 from wraft.core._commands.methods import Guess, Method, NotOptimistic, commands_of, queries_of
 from wraft.core._commands.outcomes import Outcome, command_failure, encode_failure
+from wraft.core._concurrency.callbacks import finish, resolve
+from wraft.core._concurrency.threads import Latch, NodeThread, active_gevent, running_loop
 from wraft.core._config import DEFAULT_QUOTA
+from wraft.core._files.sources import RELEASES
+from wraft.core._files.text import read_text
 from wraft.core._release.catalog import declare_fingerprint, releases_of
 from wraft.core._release.conversion import Converter
-from wraft.core._sources import RELEASES
-from wraft.core._text_files import read_text
-from wraft.core._threads import Latch, NodeThread, active_gevent, running_loop
 from wraft.core._types import (
     GENERATION_BITS,
     MAX_COUNT,
@@ -50,12 +50,12 @@ from wraft.core._values.unstorable import export_json
 from wraft.core._wire.messages import Answer
 
 if TYPE_CHECKING:
-    from wraft.core._backups import check_backup, read_backup
-    from wraft.core._clients import ClientPort
+    from wraft.core._api.clients import ClientPort
+    from wraft.core._api.log_tail import DecodedEntry, latest_entries
     from wraft.core._consensus.effects import Proposed
+    from wraft.core._driver.backups import check_backup, read_backup
     from wraft.core._driver.clock_check import describe_difference
     from wraft.core._driver.proposals import Proposals, require_proposable
-    from wraft.core._log_tail import DecodedEntry, latest_entries
     from wraft.core._observability.fault_tolerance import Level, describe_fault_tolerance
     from wraft.core._protection.shared_globals import AliasGuard
     from wraft.core._release.authoring import ReleaseError
@@ -65,12 +65,12 @@ if TYPE_CHECKING:
     from wraft.core._state_machine.sessions import SessionCommands, decode_session_commands
 else:
     _LAZY = {
-        "_backups": ["check_backup", "read_backup"],
-        "_clients": ["ClientPort"],
+        "_driver.backups": ["check_backup", "read_backup"],
+        "_api.clients": ["ClientPort"],
         "_consensus.effects": ["Proposed"],
         "_driver.clock_check": ["describe_difference"],
         "_driver.proposals": ["Proposals", "require_proposable"],
-        "_log_tail": ["DecodedEntry", "latest_entries"],
+        "_api.log_tail": ["DecodedEntry", "latest_entries"],
         "_observability.fault_tolerance": ["Level", "describe_fault_tolerance"],
         "_protection.shared_globals": ["AliasGuard"],
         "_release.authoring": ["ReleaseError"],

@@ -41,7 +41,7 @@ from msgspec.structs import asdict
 
 from wraft.core._commands.problems import Problem, classes_in, invalid_state, type_problems
 from wraft.core._context import Context
-from wraft.core._sources import remember_sources
+from wraft.core._files.sources import remember_sources
 from wraft.core._values.annotations import IMPORT_ADVICE, is_pydantic
 from wraft.core._values.coercions import is_exact_number
 from wraft.core._values.copying import copy_of

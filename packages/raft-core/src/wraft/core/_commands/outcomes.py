@@ -14,7 +14,7 @@ from typing import Any, Final, get_type_hints
 
 from msgspec import Struct
 
-from wraft.core._sources import original_module
+from wraft.core._files.sources import original_module
 from wraft.core._values.coercions import is_exact_number
 from wraft.core._values.cycles import encode
 from wraft.core._values.equality import find_difference

@@ -21,6 +21,7 @@ from weakref import finalize
 from msgspec.structs import replace
 
 from wraft.core._checks import check_node_id, check_type, not_plain
+from wraft.core._concurrency.threads import wrong_thread
 from wraft.core._consensus.configuration import Configuration, decode_configuration, encoded_size
 from wraft.core._consensus.effects import Checkpoint
 from wraft.core._consensus.log import Restored, Snapshot
@@ -35,7 +36,6 @@ from wraft.core._journal.records import (
 )
 from wraft.core._journal.writer import Done, write_raised
 from wraft.core._state_machine import Contents, StateMachine
-from wraft.core._threads import wrong_thread
 from wraft.core._types import (
     ANY_APP,
     CLOSED,

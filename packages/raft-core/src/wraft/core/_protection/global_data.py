@@ -13,7 +13,7 @@ from types import (
 )
 from typing import Any, Final
 
-from wraft.core._progress_meter import ProgressMeter
+from wraft.core._concurrency.progress_meter import ProgressMeter
 from wraft.core._protection.reachable import Author, held_by, is_code, walk
 from wraft.core._values.annotations import types_in
 from wraft.core._values.structure import field_names, field_setter, has_fields, is_hashable

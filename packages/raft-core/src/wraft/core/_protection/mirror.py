@@ -13,8 +13,8 @@ from math import inf
 from typing import Any, Final
 
 from wraft.core._commands import check_class, types_of_apply
+from wraft.core._concurrency.progress_meter import ProgressMeter, long_step
 from wraft.core._context import Context
-from wraft.core._progress_meter import ProgressMeter, long_step
 from wraft.core._protection.shared_globals import AliasGuard
 from wraft.core._values.copying import copy_into, copy_of
 from wraft.core._values.cycles import encode

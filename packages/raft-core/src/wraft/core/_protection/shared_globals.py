@@ -26,8 +26,8 @@ from typing import Any, Final, TypeAlias
 from msgspec import inspect
 
 from wraft.core._commands import apply_function, clear_locals, types_of_apply
+from wraft.core._concurrency.progress_meter import ProgressMeter, long_step
 from wraft.core._context import Context
-from wraft.core._progress_meter import ProgressMeter, long_step
 from wraft.core._protection.global_data import SMALL, GlobalData, References
 from wraft.core._values.coercions import ValueChanged
 from wraft.core._values.copying import copy_into, copy_of

@@ -2,8 +2,8 @@
 
 - `fingerprint` extracts and hashes the code that a State uses.
 - `catalog` finds the saved releases, and which of them is running.
-- `rules` rejects code that a saved copy could not reproduce. It collects what `effects`, `uses`,
-  `mutations` and `live_globals` find. `names` is their resolver, and `forbidden` their table.
+- `rules` rejects code that a saved copy could not reproduce. It collects what `side_effects`,
+  `uses`, `mutations` and `live_globals` find. `names` is their resolver, `forbidden` their table.
 - `runtime` identifies the Python and the libraries, which no release covers.
 - `conversion` passes the commands of earlier releases through `migrate_command`.
 - `authoring` is `wraft release`, which only a developer's machine imports.

@@ -23,9 +23,9 @@ from operator import attrgetter
 from pathlib import Path
 from typing import Any, Final
 
+from wraft.core._files.sources import RELEASES, original_module, sources_of
+from wraft.core._files.text import read_text
 from wraft.core._release.fingerprint import Code, extract
-from wraft.core._sources import RELEASES, original_module, sources_of
-from wraft.core._text_files import read_text
 from wraft.core._types import DRAFT, Release
 from wraft.core.errors import InvalidState
 

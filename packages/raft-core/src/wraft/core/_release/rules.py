@@ -12,16 +12,16 @@ from functools import cache
 from typing import Final
 
 from wraft.core._commands import Problem, invalid_state, state_problems
+from wraft.core._files.sources import RELEASES, is_in_archive, sources_of
 from wraft.core._release.catalog import releases_of
-from wraft.core._release.effects import find_effects
 from wraft.core._release.fingerprint import Code, module_of
 from wraft.core._release.forbidden import TRANSLATION
 from wraft.core._release.live_globals import DIFFERS, differing_global
 from wraft.core._release.mutations import find_changed_globals, find_modifying_queries
 from wraft.core._release.names import Names
+from wraft.core._release.side_effects import find_effects
 from wraft.core._release.syntax import Finding
 from wraft.core._release.uses import find_uses
-from wraft.core._sources import RELEASES, is_in_archive, sources_of
 from wraft.core.errors import InvalidState
 from wraft.core.interfaces import SnapshotState, State
 

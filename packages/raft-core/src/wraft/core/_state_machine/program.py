@@ -20,8 +20,8 @@ from wraft.core._commands import (
     encode_lost_result,
     wants_rollback,
 )
+from wraft.core._concurrency.progress_meter import long_step
 from wraft.core._context import Context
-from wraft.core._progress_meter import long_step
 from wraft.core._protection import (
     AliasGuard,
     Mirror,

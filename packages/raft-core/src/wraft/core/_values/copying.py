@@ -17,7 +17,7 @@ from typing import Any, Final, TypeVar, cast
 
 from msgspec import Struct
 
-from wraft.core._progress_meter import long_step
+from wraft.core._concurrency.progress_meter import long_step
 from wraft.core._values.cycles import encode
 from wraft.core._values.structure import (
     SIMPLE,

@@ -15,7 +15,7 @@ from zlib import crc32
 
 from msgspec import Struct, inspect
 
-from wraft.core._progress_meter import ProgressMeter
+from wraft.core._concurrency.progress_meter import ProgressMeter
 from wraft.core._values.annotations import child_types, type_or_any, types_in
 from wraft.core._values.equality import encode_canonical
 from wraft.core.interfaces import ComparedState, SnapshotState

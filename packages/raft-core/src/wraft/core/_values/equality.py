@@ -29,7 +29,7 @@ from msgspec import Struct
 from msgspec.msgpack import Ext
 from msgspec.structs import astuple
 
-from wraft.core._progress_meter import ProgressMeter
+from wraft.core._concurrency.progress_meter import ProgressMeter
 from wraft.core._values.cycles import encode
 from wraft.core._values.isolation import isolated
 from wraft.core._values.nesting import is_too_nested

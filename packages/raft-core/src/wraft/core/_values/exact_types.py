@@ -23,7 +23,7 @@ from uuid import UUID
 
 from msgspec import Struct, UnsetType, inspect
 
-from wraft.core._progress_meter import ProgressMeter
+from wraft.core._concurrency.progress_meter import ProgressMeter
 from wraft.core._values.annotations import HasFields, is_array, may_be_unset, members_of
 from wraft.core._values.structure import HELD_ONCE, SIMPLE, is_mutable, of_class
 from wraft.core._wire.decoding import type_info

@@ -7,7 +7,7 @@ to their size, so a large State that is far from the limit is measured only ever
 from collections.abc import Callable, Sequence
 from typing import Any, Final, NamedTuple, Protocol
 
-from wraft.core._progress_meter import ProgressMeter, long_step
+from wraft.core._concurrency.progress_meter import ProgressMeter, long_step
 from wraft.core._values.annotations import type_or_any
 from wraft.core._values.structure import (
     COLLECTIONS,

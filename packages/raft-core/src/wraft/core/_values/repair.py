@@ -23,7 +23,7 @@ from types import UnionType
 from typing import Any, Final, Union, get_args, get_origin, get_type_hints
 from uuid import UUID
 
-from wraft.core._progress_meter import ProgressMeter, long_step
+from wraft.core._concurrency.progress_meter import ProgressMeter, long_step
 from wraft.core._values.copying import copy_of, metered, shallow_copier
 from wraft.core._values.cycles import encode
 from wraft.core._values.structure import (

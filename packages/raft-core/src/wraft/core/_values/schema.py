@@ -18,7 +18,7 @@ from typing import Any, Final, Generic, NamedTuple, TypeVar
 import msgspec
 from msgspec import DecodeError, Raw, ValidationError, inspect
 
-from wraft.core._progress_meter import ProgressMeter
+from wraft.core._concurrency.progress_meter import ProgressMeter
 from wraft.core._values.annotations import (
     HasFields,
     is_array,

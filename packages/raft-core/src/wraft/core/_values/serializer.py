@@ -6,7 +6,7 @@ from typing import Any, Final, Protocol
 
 import msgspec
 
-from wraft.core._progress_meter import ProgressMeter, long_step
+from wraft.core._concurrency.progress_meter import ProgressMeter, long_step
 from wraft.core._values.coercions import ValueChanged, is_exact_number
 from wraft.core._values.cycles import encode
 from wraft.core._values.equality import Difference, find_difference

@@ -36,7 +36,7 @@ from uuid import UUID
 import msgspec
 from msgspec import DecodeError, Struct, inspect
 
-from wraft.core._progress_meter import ProgressMeter
+from wraft.core._concurrency.progress_meter import ProgressMeter
 from wraft.core._types import EntryKind
 
 T = TypeVar("T")

@@ -16,7 +16,7 @@ import secrets
 
 import anyio
 
-import wraft.core._log_tail
+import wraft.core._api.log_tail
 import wraft.core._observability.fault_tolerance
 import wraft.core.recovery
 import wraft.storage.indexeddb

@@ -1,1 +1,1 @@
-"""The tools with which `_state_checks` and `wraft release` detect nondeterminism."""
+"""The tools with which `StateChecks` and `wraft release` detect nondeterminism."""

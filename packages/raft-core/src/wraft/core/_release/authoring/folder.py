@@ -7,10 +7,10 @@ from fnmatch import fnmatch
 from pathlib import Path
 from typing import Final
 
+from wraft.core._files.sources import RELEASES
+from wraft.core._files.text import read_text
 from wraft.core._release.authoring import ReleaseError, Say
 from wraft.core._release.catalog import HEADER, RELEASE_NAME, releases_in
-from wraft.core._sources import RELEASES
-from wraft.core._text_files import read_text
 
 _DISCARDED: Final = "discarded.txt"
 _FILE: Final = re.compile(rf"(\w+/{RELEASES}/{RELEASE_NAME.pattern})(/\w+)+\.py")

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any, Literal
 
 from wraft.core._commands import check_class, state_problems
+from wraft.core._files.sources import RELEASES, sources_of
 from wraft.core._release.authoring import ReleaseError, Say
 from wraft.core._release.authoring.compatibility import Loaded, check_app_name, check_migration
 from wraft.core._release.authoring.folder import (
@@ -31,7 +32,6 @@ from wraft.core._release.catalog import (
 from wraft.core._release.fingerprint import Code
 from wraft.core._release.live_globals import DIFFERS, differing_global
 from wraft.core._release.rules import refusal, release_problems
-from wraft.core._sources import RELEASES, sources_of
 from wraft.core._types import Release
 from wraft.core._values.equality import difference
 from wraft.core._values.serializer import serializer_of

@@ -18,8 +18,7 @@ from typing import TYPE_CHECKING, Any, Final, Generic, Protocol, Self, TypeVar, 
 import anyio
 from msgspec.structs import replace
 
-from wraft.core._admin import Admin
-from wraft.core._callbacks import finish, resolve
+from wraft.core._api.admin import Admin
 from wraft.core._checks import (
     check_flag,
     check_methods,
@@ -36,6 +35,8 @@ from wraft.core._commands import (
     QueryOf,
     as_query,
 )
+from wraft.core._concurrency.callbacks import finish, resolve
+from wraft.core._concurrency.threads import NodeThread, running_loop, wrong_thread
 from wraft.core._config import MAX_PROPOSAL_BYTES, STABLE, TRANSIENT, Advice, Config
 from wraft.core._consensus.extensions.amnesia import recovery_warning
 from wraft.core._consensus.extensions.keepers import is_uploading
@@ -50,11 +51,10 @@ from wraft.core._driver.peers import NeededPeers
 from wraft.core._driver.proposals import Proposals
 from wraft.core._journal.drafts import open_draft
 from wraft.core._journal.startup import open_journal, record_start
+from wraft.core._local_state.replica import LocalReplica
 from wraft.core._observability.notifications import Notifications
 from wraft.core._release import check_state
-from wraft.core._replica import LocalReplica
 from wraft.core._state_machine import MAX_RESULT_BYTES, Observers, StateMachine
-from wraft.core._threads import NodeThread, running_loop, wrong_thread
 from wraft.core._types import ALL_MEMBERS, NodeId, Role, is_keeper
 from wraft.core._values import copy_result
 from wraft.core._wire.messages import MAX_DATAGRAM_BYTES
@@ -92,7 +92,7 @@ from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.status import Status, status_of_member
 
 if TYPE_CHECKING:
-    from wraft.core._state_checks import StateChecks
+    from wraft.core._local_state.checks import StateChecks
 
 C = TypeVar("C")
 T = TypeVar("T")
@@ -1026,7 +1026,7 @@ def _make_machine(
     except InvalidState as error:
         raise error.with_traceback(None) from None  # The message names the author's lines.
     if is_draft and checks is None:
-        from wraft.core._state_checks import StateChecks  # noqa: PLC0415 - not for production
+        from wraft.core._local_state.checks import StateChecks  # noqa: PLC0415 - not for production
 
         checks = StateChecks(partial(_log.error, "%s"))
     new_machine = StateMachine if checks is None else checks.machine

@@ -10,10 +10,10 @@ from typing import Any, Final, Generic, TypeVar
 from msgspec import DecodeError, msgpack
 
 from wraft.core._commands import Query, command_failure, encode_failure, relies_on_changed_default
+from wraft.core._concurrency.threads import NodeThread
 from wraft.core._driver.health import StateHealth
 from wraft.core._protection import Mirror
 from wraft.core._state_machine import StateMachine
-from wraft.core._threads import NodeThread
 from wraft.core._values import has_same_fields
 from wraft.core.errors import Refused, StateFailed, UnsupportedVersion
 from wraft.core.interfaces import S_co

@@ -6,7 +6,6 @@ from contextlib import suppress
 from functools import partial
 from secrets import randbits, token_hex
 
-from wraft.core._callbacks import resolve
 from wraft.core._checks import (
     check_flag,
     check_names,
@@ -15,6 +14,7 @@ from wraft.core._checks import (
     check_type,
     requester,
 )
+from wraft.core._concurrency.callbacks import resolve
 from wraft.core._config import Config
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.effects import Bootstrap, OperationRequested
