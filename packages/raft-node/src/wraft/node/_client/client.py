@@ -40,7 +40,7 @@ from wraft.node._client.batches import Batches
 from wraft.node._client.leader_affinity import LeaderAffinity
 from wraft.node._client.loop_thread import LoopThread, call_cancellable
 from wraft.node._client.pending_queries import PendingQueries, TimeLimit
-from wraft.node._client.reconnection import Connector, Reconnection
+from wraft.node._client.reconnection import Connector, Reconnection, has_token_ended, is_final
 from wraft.node._client.shared_watches import SharedWatches
 from wraft.node._errors import ClientRejected, NotConnected, PermissionDenied, UnknownQuery
 from wraft.node._service.control_socket import LocalConnector, NotRunning
@@ -444,10 +444,10 @@ class Client(Generic[S_co]):
         self._queries.on_lost()
 
     def _on_failed(self, error: OSError) -> None:
-        if getattr(error, "is_final", False):
+        if is_final(error):
             kind = NotConnected if isinstance(error, NotRunning) else ClientRejected
             self._fail_connect(kind(str(error)))
-        if getattr(error, "has_token_ended", False):  # Only this rejection is authenticated.
+        if has_token_ended(error):
             self._halt(str(error))
 
     def _fail_connect(self, error: NotConnected | ClientRejected) -> None:

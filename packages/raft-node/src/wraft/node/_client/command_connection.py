@@ -5,7 +5,7 @@ from contextlib import suppress
 from typing import Any, Final, Self, TypeVar
 
 from wraft.core import MsgpackDecoder
-from wraft.node._client.reconnection import Connector
+from wraft.node._client.reconnection import Connector, is_final
 from wraft.node._errors import DataDirectoryRefused, ExitCode, RequestFailed
 from wraft.node._member.request import Request
 from wraft.node._service.control_socket import MAX_REQUEST_BYTES, NotRunning
@@ -63,7 +63,7 @@ class CommandConnection:
                 raise error.__cause__ from None
             raise RequestFailed(ExitCode.NOT_RUNNING, "NotRunning", str(error)) from error
         except OSError as error:
-            code = ExitCode.FAILED if getattr(error, "is_final", False) else ExitCode.NOT_RUNNING
+            code = ExitCode.FAILED if is_final(error) else ExitCode.NOT_RUNNING
             raise RequestFailed(code, "NotConnected", str(error)) from error
         return self
 

@@ -41,6 +41,19 @@ class Connector(Protocol):
         ...
 
 
+def is_final(error: OSError) -> bool:
+    """Whether a `Connector` reports that another attempt would fail in the same way."""
+    return bool(getattr(error, "is_final", False))
+
+
+def has_token_ended(error: OSError) -> bool:
+    """Whether a member has said that the token is revoked or has expired.
+
+    Only this rejection is authenticated, so no other stops a client that has been connected.
+    """
+    return bool(getattr(error, "has_token_ended", False))
+
+
 class Link:
     """One connection to a member. Its messages are kept until `deliver_to` is called."""
 

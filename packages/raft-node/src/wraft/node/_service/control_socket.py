@@ -38,7 +38,7 @@ class NotRunning(ConnectionError):
     """No member runs in the data directory."""
 
     is_final: Final = True
-    """Do not retry. See `Reconnection`."""
+    """Do not retry. See `reconnection.is_final`."""
 
 
 class LocalConnection:
