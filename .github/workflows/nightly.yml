@@ -37,3 +37,20 @@ jobs:
       - uses: ./.github/actions/make
         with:
           target: dist
+
+  spec:
+    timeout-minutes: 45
+    runs-on: ubuntu-latest # It has Java.
+    env:
+      TLA2TOOLS: /tmp/tla2tools.jar
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+      - name: Download and verify the model checker
+        run: |
+          gh release download v1.7.4 --repo tlaplus/tlaplus --pattern tla2tools.jar --output "$TLA2TOOLS"
+          echo "936a262061c914694dfd669a543be24573c45d5aa0ff20a8b96b23d01e050e88  $TLA2TOOLS" | sha256sum --check
+        env:
+          GH_TOKEN: ${{ github.token }}
+      - uses: ./.github/actions/make
+        with:
+          target: spec
