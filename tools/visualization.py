@@ -23,7 +23,8 @@ from wraft.web._tools.builder.inspection import to_html
 from wraft.web._tools.builder.pages import static_part
 from wraft.web._tools.builder.project import sources
 from wraft.web._tools.builder.pyodide import open_pyodide
-from wraft.web._tools.builder.site import SiteFolder, app_program, write_python
+from wraft.web._tools.builder.site import app_program, write_python
+from wraft.web._tools.builder.site_folder import SiteFolder
 from wraft.web._tools.builder.wheels import LOCK, Wheelhouse
 from wraft.web.html import nodes
 

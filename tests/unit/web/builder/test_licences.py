@@ -3,7 +3,7 @@
 import zipfile
 from pathlib import Path
 
-from wraft.web._tools.builder.site import Part, wheel_part
+from wraft.web._tools.builder.licences import Part, wheel_part
 
 
 def test_a_wheel_has_its_licence(tmp_path: Path) -> None:

@@ -18,7 +18,8 @@ from wraft.web import __version__
 from wraft.web._tools.builder import BuildError
 from wraft.web._tools.builder.archives import split_files
 from wraft.web._tools.builder.pages import front_page
-from wraft.web._tools.builder.site import MANIFEST, Options, build
+from wraft.web._tools.builder.site import Options, build
+from wraft.web._tools.builder.site_folder import MANIFEST
 
 
 def options(app: Path, out: Path, **changes: object) -> Options:

@@ -171,7 +171,7 @@ def build(out: Path, **options: Any) -> None:
 @option("--out FILE", "the output file", type=Path, default="wraft.zip")
 def bundle(packages: Sequence[str], out: Path) -> None:
     """Bundle WRaft for your own Pyodide or PyScript page. The default PACKAGE is wraft-web."""
-    from wraft.web._tools.builder.site import bundle  # noqa: PLC0415  (it needs an extra)
+    from wraft.web._tools.builder.bundle import bundle  # noqa: PLC0415  (it needs an extra)
 
     bundle(packages, out, _say)
 

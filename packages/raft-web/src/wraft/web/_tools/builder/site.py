@@ -1,13 +1,10 @@
-"""Writes what a web server serves: a site with Python and apps, or the bundle for `join`."""
+"""Writes what a web server serves: a site with Python and apps."""
 
 from __future__ import annotations
 
 import gzip
-import json
 import time
-import zipfile
 from collections.abc import Mapping, Sequence
-from email.parser import Parser
 from functools import partial
 from pathlib import Path
 from typing import Any, Final, NamedTuple
@@ -31,11 +28,11 @@ from wraft.web._tools.builder.archives import (
     make_snapshot,
     pack,
     snapshot_name,
-    unpackable,
 )
 from wraft.web._tools.builder.history import RECORD, check_history, record_of
 from wraft.web._tools.builder.inspection import empty_view, release_app
 from wraft.web._tools.builder.languages import languages_of
+from wraft.web._tools.builder.licences import licences_text
 from wraft.web._tools.builder.pages import (
     DEMO_APPS,
     DEMO_PARTS,
@@ -57,6 +54,7 @@ from wraft.web._tools.builder.project import (
     sources,
 )
 from wraft.web._tools.builder.pyodide import Pyodide, open_pyodide
+from wraft.web._tools.builder.site_folder import SiteFolder
 from wraft.web._tools.builder.views import build_view, view_files
 from wraft.web._tools.builder.wheels import LOCK, Wheelhouse
 from wraft.web._tools.builder.wording import site_languages
@@ -196,7 +194,7 @@ def build(options: Options, say: Say) -> int:
         # Pages do not keep what is written after them. But `site.json` may name a broker later.
         out.write(mqtt, script)
         npm_files = [pyodide.folder, client, preact]
-        out.write("licences.txt", _licences(npm_files, wheels, apps))
+        out.write("licences.txt", licences_text(npm_files, wheels, apps))
         out.write("site.json", site)
         out.finish()
     seconds = time.monotonic() - start
@@ -438,202 +436,3 @@ def _transferred(file: Path) -> int:
     """The size of the best compressed copy, if there is one."""
     copies = (file.with_name(file.name + suffix) for suffix in (".br", ".gz", ""))
     return next(copy for copy in copies if copy.is_file()).stat().st_size
-
-
-# --- for a page with its own Python ---------------------------------------------------------------
-
-
-_GUEST_FILES: Final = (
-    "dismiss.mjs",
-    "guest.css",
-    "member.css",
-    "shell.css",
-    "ticker.js",
-    "view.mjs",
-)
-"""The files that `wraft.web._shell.hosts.embedded_host` reads."""
-
-
-def bundle(packages: Sequence[str], out: Path, say: Say) -> None:
-    """Write packages and their dependencies as one zip file, with a lock file next to it.
-
-    With wheels, an installer would look up their dependencies in an index, where someone else may
-    own our names. Pyodide and PyScript can unpack a zip file without an installer.
-
-    :raises BuildError: the bundle cannot be built
-    """
-    root = find_root(Path.cwd())
-    out = out.resolve()
-    out.parent.mkdir(parents=True, exist_ok=True)
-    cache = default_cache(root)
-    with open_pyodide(cache, say) as pyodide:
-        lock = out.with_name(f"{out.name}.lock")
-        wheels = Wheelhouse(pyodide, sources(root)).collect({lock: packages})
-        static = {}
-        if any(wheel.name.startswith("wraft_web-") for wheel in wheels):
-            static = {name: static_part(name) for name in _GUEST_FILES}
-            preact = pyodide.npm_package("preact")
-            static["preact.mjs"] = (preact / "dist/preact.mjs").read_bytes()
-            static["preact.LICENSE"] = (preact / "LICENSE").read_bytes()
-        more = {f"wraft/web/_static/{name}": content for name, content in static.items()}
-        size = out.write_bytes(unpackable(pyodide, wheels, more))
-    say(f"{out.name} has {size / 1e6:.1f} MB. It needs Pyodide {pyodide.version.split('.')[0]}.")
-
-
-# --- the folder of the site -----------------------------------------------------------------------
-
-
-MANIFEST: Final = ".wraft-web.json"
-"""The list of the files that the builder wrote. It never removes any other file."""
-
-VERSIONED: Final = ("packages/", "pyodide/", "static/")
-"""Folders of files that never change, because their path has a version or hash."""
-
-_COMPRESSED: Final = (".css", ".html", ".js", ".mjs", ".svg", ".txt")
-"""Files that are also stored compressed. `site.json` is not: its owner may edit it."""
-
-
-class SiteFolder:
-    """The folder of a site. Call `finish` after the last file.
-
-    :raises BuildError: the folder has files that another program wrote
-    """
-
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
-        self.changed = 0
-        self._written: set[str] = set()
-        try:
-            self._before = set(json.loads((folder / MANIFEST).read_text(encoding="utf-8-sig")))
-        except (OSError, ValueError):
-            self._before = set()
-            if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):
-                raise BuildError(
-                    f"{folder} exists and was not made by wraft web: choose another folder with "
-                    "--out, or remove it"
-                ) from None
-
-    def write(self, name: str, content: bytes | str, *, compressed: bool = True) -> None:
-        """Write a file, and beside it a compressed copy if it is text and `compressed`."""
-        data = content.encode() if isinstance(content, str) else content
-        self._write(name, data)
-        if compressed and name.endswith(_COMPRESSED):
-            self._write(f"{name}.gz", gzip.compress(data, 9, mtime=0))
-
-    def versioned_files(self) -> list[str]:
-        """Return the files written so far whose path has a version or hash, sorted."""
-        names = (name for name in self._written if name.startswith(VERSIONED))
-        return sorted(name for name in names if not name.endswith((".br", ".gz")))
-
-    def as_received(self, name: str) -> list[bytes]:
-        """Return what a script may get for a file: its content, and that of its compressed copy."""
-        content = (self.folder / name).read_bytes()
-        if f"{name}.gz" not in self._written:
-            return [content]
-        return sorted({content, gzip.decompress((self.folder / f"{name}.gz").read_bytes())})
-
-    def finish(self) -> None:
-        """Remove the files of earlier builds that this one did not write."""
-        for name in self._before - self._written:
-            (self.folder / name).unlink(missing_ok=True)
-            self.changed += 1
-        for folder in sorted(self.folder.rglob("*"), reverse=True):
-            if folder.is_dir() and not any(folder.iterdir()):
-                folder.rmdir()
-        self._write_manifest(self._written)
-
-    def _write(self, name: str, data: bytes) -> None:
-        self._written.add(name)
-        path = self.folder / name
-        path.parent.mkdir(parents=True, exist_ok=True)
-        if name not in self._before:
-            # Listed before it is written, so that an interrupted build leaves no unlisted file.
-            self._before.add(name)
-            self._write_manifest(self._before)
-        if not path.is_file() or path.read_bytes() != data:
-            path.write_bytes(data)
-            self.changed += 1
-
-    def _write_manifest(self, names: set[str]) -> None:
-        (self.folder / MANIFEST).write_text(json.dumps(sorted(names)), encoding="utf-8")
-
-
-# --- licences -------------------------------------------------------------------------------------
-
-
-_LICENCES: Final = ("license", "licence", "copying", "notice")
-
-
-class Part(NamedTuple):
-    """A package that is served."""
-
-    name: str
-    version: str
-    licence: str
-    home: str
-    texts: tuple[str, ...]
-
-
-def _npm_part(folder: Path) -> Part:
-    """Read a package in `node_modules`."""
-    package = json.loads((folder / "package.json").read_text(encoding="utf-8-sig"))
-    repository = package.get("repository", "")
-    return Part(
-        package["name"],
-        package["version"],
-        str(package.get("license", "see its text")),
-        repository.get("url", "") if isinstance(repository, dict) else str(repository),
-        tuple(
-            path.read_text(encoding="utf-8", errors="replace")
-            for path in sorted(folder.iterdir())
-            if path.is_file() and path.name.lower().startswith(_LICENCES)
-        ),
-    )
-
-
-def _npm_package_of(file: Path) -> Path | None:
-    """Return the folder of the npm package that has this file, or None."""
-    for folder in file.parents:
-        if (folder / "package.json").is_file() and "node_modules" in folder.parts:
-            return folder
-    return None
-
-
-def wheel_part(wheel: Path) -> Part:
-    """Read a wheel."""
-    with zipfile.ZipFile(wheel) as archive:
-        names = archive.namelist()
-        metadata = next(name for name in names if name.endswith(".dist-info/METADATA"))
-        fields = Parser().parsestr(archive.read(metadata).decode())
-        folder = metadata.rpartition("/")[0]
-        texts = [
-            archive.read(name).decode(errors="replace")
-            for name in sorted(names)
-            if name.startswith(f"{folder}/")
-            and name.rpartition("/")[2].lower().startswith(_LICENCES)
-        ]
-    urls = [str(url).partition(", ")[2] for url in fields.get_all("Project-URL", [])]
-    return Part(
-        str(fields["Name"]),
-        str(fields["Version"]),
-        str(fields["License-Expression"] or fields["License"] or "see its text").splitlines()[0],
-        str(fields["Home-page"] or (urls[0] if urls else "")),
-        tuple(texts),
-    )
-
-
-def _licences(npm_files: Sequence[Path], wheels: Sequence[Path], apps: Sequence[App]) -> str:
-    """Return a text with the licence of everything that the site serves.
-
-    :param npm_files: a file or folder in each npm package that all pages use
-    """
-    files = [*npm_files, *(file for app in apps for file in (*app.styles, *app.scripts))]
-    packages = dict.fromkeys(_npm_package_of(file / "package.json") for file in files)
-    sections = ["Everything that this site serves, with its licences\n"]
-    for part in (*map(_npm_part, filter(None, packages)), *map(wheel_part, wheels)):
-        title = f"{part.name} {part.version}: {part.licence}"
-        lines = ["=" * len(title), title, "=" * len(title)]
-        if part.home:
-            lines.append(part.home)
-        sections.append("\n".join([*lines, "", *part.texts]))
-    return "\n\n".join(sections).rstrip() + "\n"
