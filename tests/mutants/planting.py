@@ -4,11 +4,14 @@ The bug is in the files, so it also reaches the processes and pages that a test 
 """
 
 import os
+import re
 import shutil
 import subprocess
 import sys
+from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
@@ -38,9 +41,21 @@ class Mutant(NamedTuple):
 
     def source(self) -> str:
         """Return the file with the bug in it."""
-        text = self.path().read_text()
+        text = self.path().read_text("utf-8")
         assert text.count(self.right) == 1, f"{self.right!r} must occur once in {self.file}"
         return text.replace(self.right, self.wrong)
+
+
+@cache
+def node_ids() -> dict[str, list[str]]:
+    """The node ids of all test functions, by function name."""
+    found = defaultdict(list)
+    for file in ROOT.glob("tests/**/test_*.py"):
+        for name in re.findall(
+            r"^(?:async )?def (test_\w+)", file.read_text("utf-8"), re.MULTILINE
+        ):
+            found[name].append(f"{file.relative_to(ROOT).as_posix()}::{name}")
+    return dict(found)
 
 
 class Checkout:

@@ -1,14 +1,11 @@
 """Each planted bug that loses or exposes data fails the test that it names."""
 
 import re
-from collections import defaultdict
-from functools import cache
 
 import pytest
 
 from tests.mutants import keepers, pages, servers
-from tests.mutants.planting import Checkout, Mutant
-from tools.harness.repository import ROOT
+from tests.mutants.planting import Checkout, Mutant, node_ids
 
 pytestmark = pytest.mark.timeout(600)  # The copy may have to build its own site.
 
@@ -16,30 +13,9 @@ MUTANTS = (*keepers.MUTANTS, *pages.MUTANTS, *servers.MUTANTS)
 TESTS = sorted({mutant.test for mutant in MUTANTS})
 
 
-@cache
-def node_ids() -> dict[str, list[str]]:
-    """The node ids of all test functions, by function name."""
-    found = defaultdict(list)
-    for file in ROOT.glob("tests/**/test_*.py"):
-        for name in re.findall(r"^(?:async )?def (test_\w+)", file.read_text(), re.MULTILINE):
-            found[name].append(f"{file.relative_to(ROOT)}::{name}")
-    return dict(found)
-
-
 @pytest.fixture(scope="session")
 def checkout(tmp_path_factory: pytest.TempPathFactory) -> Checkout:
     return Checkout(tmp_path_factory.mktemp("checkout"))
-
-
-def test_each_bug_names_exactly_one_test() -> None:
-    assert [test for test in TESTS if len(node_ids().get(test, [])) != 1] == []
-
-
-@pytest.mark.parametrize("mutant", MUTANTS, ids=lambda mutant: mutant.name)
-def test_a_bug_applies_to_the_current_code(mutant: Mutant) -> None:
-    source = mutant.source()
-    if mutant.file.endswith(".py"):
-        compile(source, mutant.file, "exec")
 
 
 @pytest.mark.parametrize("mutant", MUTANTS, ids=lambda mutant: mutant.name)

@@ -86,7 +86,7 @@ def _unit_tests() -> dict[str, Path]:
     return {
         name: path
         for path in UNIT_TESTS.rglob("test_*.py")
-        for name in re.findall(r"^(?:async )?def (test_\w+)", path.read_text(), re.MULTILINE)
+        for name in re.findall(r"^(?:async )?def (test_\w+)", path.read_text("utf-8"), re.MULTILINE)
     }
 
 

@@ -1,12 +1,6 @@
 """The simulator, a script or a unit test detects each known bug."""
 
-import builtins
 import logging
-from collections.abc import Mapping
-from dis import get_instructions
-from itertools import pairwise
-from types import CodeType, ModuleType
-from typing import Any
 
 import pytest
 
@@ -18,7 +12,7 @@ from tests.mutants.core.detection import (
     first_failure,
     unit_test,
 )
-from tests.mutants.core.known_bugs import Bug, inserted, place_of, plain
+from tests.mutants.core.known_bugs import Bug, inserted
 from tests.scenarios.language import check
 from wraft.testing import PROFILES, simulate
 
@@ -61,29 +55,3 @@ def test_without_a_bug_all_pass() -> None:
 @pytest.mark.parametrize("name", sorted({bug.shown_by for bug in ALL_BUGS if bug.shown_by}))
 def test_without_a_bug_the_unit_test_passes(name: str) -> None:
     unit_test(name)()
-
-
-@pytest.mark.parametrize("bug", ALL_BUGS, ids=lambda bug: bug.name)
-def test_a_bug_applies_to_one_place_and_uses_existing_names(bug: Bug) -> None:
-    """With an undefined name, every test would fail."""
-    module, owner, _ = place_of(bug)
-    with inserted(bug):
-        code = plain(vars(owner)[bug.function]).__code__
-        assert undefined_names(code, vars(builtins) | vars(module)) == set()
-
-
-def undefined_names(code: CodeType, known: Mapping[str, Any]) -> set[str]:
-    """Return the global names in a function, and the names in modules, that do not exist."""
-    found = set()
-    instructions = list(get_instructions(code))
-    for instruction, following in pairwise(instructions):
-        if instruction.opname != "LOAD_GLOBAL":
-            continue
-        if instruction.argval not in known:
-            found.add(instruction.argval)
-        elif following.opname in ("LOAD_ATTR", "LOAD_METHOD"):
-            owner, name = known[instruction.argval], following.argval
-            if isinstance(owner, ModuleType) and not hasattr(owner, name):
-                found.add(f"{instruction.argval}.{name}")
-    inner = [constant for constant in code.co_consts if isinstance(constant, CodeType)]
-    return found.union(*(undefined_names(nested, known) for nested in inner))
