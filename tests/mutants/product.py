@@ -12,8 +12,11 @@ _BUGS = {
     "private": ("web/_shell/ui/overview.py", "kind_of_file(text),", "Kind.KEPT,"),
     "a copy is complete": (
         "web/_shell/session/presenter.py",
-        "self.room.salvage",
-        "lambda: type(own := self.node.host.contents)(self.page.make_state(), own.timeline)",
+        "save_file(self.room.salvage",
+        (
+            "save_file(lambda: "
+            "type(own := self.node.host.contents)(self.page.make_state(), own.timeline)"
+        ),
     ),
 }
 """For each promise, a bug that breaks it: the file, the right code and the wrong code."""
