@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -44,6 +45,7 @@ def test_a_lesson_plays_and_shows_the_code(page: Page, url: str, errors: list[st
     page.get_by_role("button", name="Continue").click()
     expect(page.locator("#lesson-place")).to_have_text("2 of 5")
     expect(page.locator("#lesson-text")).to_contain_text("S5 does not start an election yet")
+    expect(page).to_have_url(f"{url}#lesson=election&step=2")
     page.get_by_role("button", name="Show the code").click()
     expect(page.locator("#code-text")).to_contain_text("def campaign(raft: RaftState")
     page.get_by_role("button", name="Close").click()
@@ -63,9 +65,12 @@ def test_one_can_break_the_cluster_and_share_its_history(
     page.get_by_role("button", name="Stop", exact=True).click()
     expect(page.get_by_role("button", name="S5 stopped")).to_be_visible()
     expect(page.locator("#now")).to_contain_text("S5 stops")
-    assert "stop5" in page.url
+    expect(page).to_have_url(re.compile("stop5"))
+    stopped = page.url
     page.get_by_role("button", name="Back").click()
     expect(leader).to_be_visible()
+    expect(page).not_to_have_url(stopped)
+    page.goto(stopped)
     page.reload()
     expect(page.get_by_role("button", name="S5 stopped")).to_be_visible()
     expect(page.locator("main")).to_contain_text("S5 stops.")
@@ -74,6 +79,6 @@ def test_one_can_break_the_cluster_and_share_its_history(
 def test_the_page_runs_when_it_is_opened_from_disk(page: Page, folder: Path) -> None:
     page.goto(f"{(folder / 'index.html').as_uri()}#lesson=old-term")
     expect(page.locator("#lesson-text")).to_contain_text("figure 8")
-    page.get_by_role("button", name="Step").click()
+    page.get_by_role("button", name="Step").click(click_count=2)  # the split, then the write
     page.locator("#now").get_by_role("button", name="code").click()
     expect(page.locator("#code-text")).to_contain_text("def ")

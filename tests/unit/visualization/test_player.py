@@ -25,7 +25,7 @@ def test_a_lesson_stands_still_until_it_is_resumed() -> None:
     player = Player(Address("election"))
     assert player.waiting
     assert list(player.run(9.0)) == []
-    list(player.resume())
+    player.resume()
     assert [event.major for _, event in player.run(9.0)] == [True]
     assert player.waiting
 

@@ -1,10 +1,17 @@
 """The sentences say what has happened, and name the code that decides it."""
 
+import re
+from inspect import getsource
 from math import inf
+from types import ModuleType
+
+import pytest
 
 from visualization.simulation.actions import Action, read_actions
 from visualization.simulation.history import History
 from visualization.source import read_source
+from visualization.story import actions, elections, entries
+from visualization.story import tell as events
 from visualization.story.tell import tell
 from visualization.story.words import Happening
 
@@ -27,13 +34,19 @@ def test_a_partition_and_its_end_are_told() -> None:
 
 
 def test_the_code_of_each_sentence_can_be_read() -> None:
-    actions = "40000stop5.50000cut1.60000write2.90000start5.95000join1.99000timeout3.120000slow4"
-    sources = {event.source for event in told(History(4, actions=read_actions(actions)), 3.0)} - {
-        ""
-    }
+    script = "40000stop5.50000cut1.60000write2.90000start5.95000join1.99000timeout3.120000slow4"
+    sources = {event.source for event in told(History(4, actions=read_actions(script)), 3.0)} - {""}
     assert len(sources) > 10
     for source in sources:
         assert read_source(source).startswith("def ")
+
+
+@pytest.mark.parametrize("module", [actions, elections, entries, events])
+def test_the_code_of_rare_sentences_can_be_read(module: ModuleType) -> None:
+    places = re.findall(r'"((?:wraft[\w.]+|\{_\w+\}):[\w.]+)"', getsource(module))
+    assert places
+    for place in places:
+        assert read_source(place.format_map(vars(module))).startswith("def ")
 
 
 def test_every_event_ends() -> None:

@@ -1,20 +1,18 @@
 """The state of the page, and what its buttons and keys do."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from random import Random
 
 from visualization.address import Address
 from visualization.lessons.catalogue import LESSONS
-from visualization.player import Player, Told
+from visualization.player import Player
 from visualization.simulation.actions import Action
 from visualization.simulation.network import Flight
-from visualization.simulation.world import MEMBERS, World
-
-_LINES = 30
+from visualization.simulation.world import MEMBERS, View, World, view
 
 
 class Controls:
-    """Controls a `Player`. `on_address` is called when the user changes the history."""
+    """Controls a `Player`. `on_address` is called when the scene has a new address."""
 
     def __init__(
         self, address: Address, on_address: Callable[[Address], None], *, autoplay: bool
@@ -31,63 +29,79 @@ class Controls:
         return self.player.world
 
     def open(self, address: Address) -> None:
-        """Start a lesson or a history from its beginning."""
+        """Show the scene of an address. Only a history that has not begun plays automatically."""
         self.player = Player(address)
-        self.story: list[Told] = []
         self.flight: Flight | None = None  # the message in the open dialog
-        self.playing = self._autoplay and not address.lesson
+        self.playing = self._autoplay and address == Address(seed=address.seed)
+        self._published = self._members()
 
     def choose(self, lesson: str) -> None:
         """Open a lesson, or a new history for ""."""
         self.open(Address(lesson) if lesson else Address("", Random().randrange(1, 10_000)))
-        self._on_address(self.player.address)
+        self._publish()
 
     def advance(self, seconds: float | None) -> bool:
         """Play for some real time, or to the next major event. Return whether anything happened."""
+        count = self.player.history.count
         if seconds is None:
-            told = self.player.step(major=True)
+            self.player.step(major=True)
         else:
-            told = list(self.player.run(self.world.now + seconds * 10 ** (self.speed / 50 - 2.6)))
-        self._tell(event for event in told if event[1].major)
+            list(self.player.run(self.world.now + seconds * 10 ** (self.speed / 50 - 2.6)))
+        if self.player.history.count == count:
+            return False
         self.playing = not self.player.waiting
-        return bool(told) or self.player.waiting
+        # Heartbeats get no new address, because browsers record each one in their history.
+        if not self.playing or self._members() != self._published:
+            self._publish()
+        return True
 
     def toggle(self) -> None:
         """Play or pause."""
         self.playing = not self.playing
         if self.playing:
-            self._tell(event for event in self.player.resume() if event[1].major)
+            self.player.resume()
+        else:
+            self._publish()
 
     def step(self) -> None:
         """Pause at the next event."""
         self.playing = False
-        self._tell(self.player.step())
+        self.player.step()
+        self._publish()
 
     def back(self) -> None:
         """Pause at the previous major event."""
         self.playing = False
-        count = self.player.back()
-        self.story = [event for event in self.story if event[0] <= count]
+        self.player.back()
+        self._publish()
 
     def resume(self) -> None:
-        """Continue the lesson, or open the next one."""
-        course = self.player.course
-        if course is not None and course.finished and not self.playing:
+        """Continue the lesson, return to where it was interrupted, or open the next one."""
+        address = self.player.address
+        if self.player.finished:
             names = [*LESSONS, ""]
-            self.choose(names[names.index(course.lesson.name) + 1])
+            self.choose(names[names.index(address.lesson) + 1])
+        elif self.player.interrupted:
+            self.open(Address(address.lesson, step=address.step))
+            self._publish()
         else:
             self.toggle()
 
     def act(self, action: Action) -> None:
         """Do something to the cluster."""
         self.flight = None
-        self._tell(self.player.act(action))
-        self._on_address(self.player.address)
+        self.player.act(action)
+        self._publish()
 
     def inspect(self, flight: Flight) -> None:
         """Pause, and show a message."""
         self.playing = False
         self.flight = flight
+        self._publish()
 
-    def _tell(self, told: Iterable[Told]) -> None:
-        self.story = [*self.story, *told][-_LINES:]
+    def _publish(self) -> None:
+        self._published = self._members()
+        self._on_address(self.player.address)
+
+    def _members(self) -> list[View]:
+        return [view(raft) for raft in self.world.running().values()]

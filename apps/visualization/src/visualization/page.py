@@ -3,7 +3,7 @@
 import traceback
 from typing import Any
 
-from js import document, matchMedia, requestAnimationFrame, window
+from js import document, matchMedia, requestAnimationFrame, setTimeout, window
 from pyodide.ffi import create_proxy
 
 from visualization.address import Address, read_address, write_address
@@ -16,6 +16,8 @@ _LONGEST_FRAME = 0.1
 """Seconds. After a longer pause, as in a hidden window, the history resumes where it was."""
 _STILL = 1.5
 """Seconds between frames for users who prefer reduced motion."""
+_ADDRESS_INTERVAL = 400
+"""Milliseconds between changes of the URL. Safari raises an error after 100 in 30 seconds."""
 
 
 class Page:
@@ -24,7 +26,8 @@ class Page:
     def __init__(self, element: Any) -> None:
         self._still = matchMedia("(prefers-reduced-motion: reduce)")
         address = read_address(window.location.hash)
-        self._controls = Controls(address, _set_address, autoplay=not self._still.matches)
+        self._bar = _AddressBar()
+        self._controls = Controls(address, self._bar.show, autoplay=not self._still.matches)
         self._only_moved = False  # nothing outside the circle has changed since the last drawing
         self._requested = False  # the browser will call `_frame`
         self._last = 0.0  # the time of the last frame, in seconds
@@ -63,6 +66,7 @@ class Page:
             self._root.draw()
 
     def _on_hash(self, _event: Any) -> None:
+        self._bar.cancel()
         self._controls.open(read_address(window.location.hash))
         self._root.draw()
 
@@ -79,5 +83,26 @@ class Page:
         self._root.draw()
 
 
-def _set_address(address: Address) -> None:
-    window.history.replaceState(None, "", write_address(address))
+class _AddressBar:
+    """Shows the latest address, as often as browsers allow."""
+
+    def __init__(self) -> None:
+        self._pending: Address | None = None
+        self._throttled = False
+        self._on_timer = create_proxy(self._flush)
+
+    def show(self, address: Address) -> None:
+        self._pending = address
+        if not self._throttled:
+            self._flush()
+
+    def cancel(self) -> None:
+        """Forget an address that is not shown yet."""
+        self._pending = None
+
+    def _flush(self) -> None:
+        address, self._pending = self._pending, None
+        self._throttled = address is not None
+        if address is not None:
+            setTimeout(self._on_timer, _ADDRESS_INTERVAL)
+            window.history.replaceState(None, "", write_address(address))

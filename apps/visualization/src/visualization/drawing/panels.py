@@ -18,7 +18,11 @@ from wraft.web import html as h
 _FREE = (
     "Select a member in the circle, then stop it, cut it off or write to it. Tap a message to read "
     "it, or to drop it. This page's URL records the whole history, so anybody who opens it "
-    "sees the same events."
+    "sees the same scene, and can go back through it."
+)
+_INTERRUPTED = (
+    "You have changed the scene, so the lesson no longer describes it. Use Play or Step to see "
+    "what follows."
 )
 _LOGS = (
     "Colours are terms. Filled entries are committed, as far as the member knows. M: who the "
@@ -36,7 +40,8 @@ button = partial(h.button, type="button")
 
 def layout(controls: Controls) -> Callable[[], h.Child]:
     """Render the panels, and return a view that redraws only the circle between them."""
-    story = [_event(controls, event.text, event.source) for _, event in reversed(controls.story)]
+    events = reversed(controls.player.story)
+    story = [_event(controls, event.text, event.source) for _, event in events]
     # A screen reader could not keep up with a history that plays.
     now = h.p(story[:1], id="now", aria_live="off" if controls.playing else "polite")
     below = h.div(now, _playback(controls), _legend(), key="below")
@@ -112,24 +117,28 @@ def _legend() -> h.Element:
 
 def _lesson(controls: Controls) -> h.Element:
     """Where the lesson is; without one, what a person can try."""
-    if (course := controls.player.course) is None:
+    player = controls.player
+    course, step = player.course, player.lesson_step
+    if course is None or step is None:
         return _panel("lesson", "Try it yourself", h.p(_FREE), aria_live="polite")
     # The button stays while the lesson plays, because removing it would lose the keyboard focus.
-    if controls.playing:
-        label = "Playing …"
-    elif course.finished:
+    if player.finished:
         label = "Next lesson"
+    elif player.interrupted:
+        label = "Return to the lesson"
+    elif controls.playing:
+        label = "Playing …"
     else:
         label = "Continue"
-    place, count = course.place
     bar = h.div(
         button(label, id="resume", class_="main", on_click=controls.resume),
-        _code_button(controls, "Show the code", course.moment.source),
-        h.span(f"{place} of {count}", id="lesson-place"),
+        _code_button(controls, "Show the code", "" if player.interrupted else step.moment.source),
+        h.span(f"{step.number} of {len(course.steps)}", id="lesson-place"),
         class_="bar",
     )
-    text = h.p(course.text, id="lesson-text")
-    return _panel("lesson", course.lesson.title, text, bar, aria_live="polite")
+    text = f"{_INTERRUPTED if player.interrupted else step.text} {step.moment.task}".rstrip()
+    title = course.lesson.title
+    return _panel("lesson", title, h.p(text, id="lesson-text"), bar, aria_live="polite")
 
 
 def _member(controls: Controls) -> h.Element:

@@ -53,7 +53,8 @@ ELECTION: Final = Lesson(
         Moment(
             settled,
             "The leader's heartbeats restart the timers of the others. As long as they arrive, "
-            "there is no election. Now try stopping the leader, and see who takes over.",
+            "there is no election.",
+            task="Try it: stop the leader, and see who takes over.",
             source="wraft.core._consensus.follower:follow_leader",
         ),
     ),
@@ -73,19 +74,19 @@ SPLIT_VOTE: Final = Lesson(
         ),
         Moment(
             candidates(2),
-            "Both have asked, and a majority would vote for either. So both start the same term "
+            "S3 and S4 have both asked, and a majority would vote for either. So both start term 3 "
             "and vote for themselves. Now it matters whose request arrives first.",
             source=f"{_ELECTION}:on_request_vote",
         ),
         Moment(
             tie,
             "Two votes against two: nobody has three, and no vote can be taken back. This term has "
-            "no leader. But each has picked a new random timeout, and one of them expires first.",
+            "no leader. But the four have new random timeouts, and one of them expires first.",
             source="wraft.core._consensus.state:RaftState.reset_election_timer",
         ),
         Moment(
             any_is(Role.LEADER),
-            "The next term has a leader. A split vote costs time, but never data.",
+            "S{who} leads term 4. A split vote costs time, but never data.",
         ),
     ),
     seed=254,
@@ -112,7 +113,7 @@ STALE_LEADER: Final = Lesson(
         Moment(
             lambda world: not leads("1", 2)(world),
             "S1 has not heard from a majority for a whole election timeout, so it steps down. It "
-            "can no longer serve stale data.",
+            "tells the client that it does not know whether y will be committed.",
             source="wraft.core._consensus.leader:_hears_quorum",
         ),
         Moment(
@@ -122,8 +123,8 @@ STALE_LEADER: Final = Lesson(
         ),
         Moment(
             applied("4", "z"),
-            "z is committed: three of five have it. The logs now differ at the same index. "
-            "Continue to reconnect all members.",
+            "Three of five have z, so S{who} has committed it. The two sides now differ at entry "
+            "4. Continue to reconnect all members.",
             do=(Action("heal"),),
         ),
         Moment(

@@ -1,20 +1,19 @@
-"""Lessons, and the progress through one."""
+"""Lessons, and their recording as a history with pauses."""
 
-from collections.abc import Callable, Iterator
-from math import inf
+from collections.abc import Callable
 from typing import Final, TypeAlias
 
 from msgspec import Struct
 
-from visualization.simulation.actions import Action
+from visualization.simulation.actions import Action, Timed
 from visualization.simulation.history import History
-from visualization.simulation.world import Event, Scenario, World
+from visualization.simulation.world import Scenario, World
 from wraft.core import NodeId, Role
 
 Condition: TypeAlias = Callable[[World], bool]
 
-LONGEST_START: Final = 5.0
-"""Seconds within which a lesson must reach its first text."""
+MAX_DURATION: Final = 5.0
+"""Simulated seconds within which a lesson must end."""
 
 
 class Moment(Struct, frozen=True):
@@ -25,12 +24,14 @@ class Moment(Struct, frozen=True):
         the leader, or of the member closest to becoming it
     :param do: what happens when the reader continues; "{who}" can be a target
     :param source: the function to read here, as "module:name"
+    :param task: what the reader can try here; it stays on the page while they do
     """
 
     when: Condition
     text: str = ""
     do: tuple[Action, ...] = ()
     source: str = ""
+    task: str = ""
 
 
 class Lesson(Struct, frozen=True):
@@ -43,77 +44,49 @@ class Lesson(Struct, frozen=True):
     scenario: Scenario = Scenario()
 
 
-class Course:
-    """A lesson in progress. Call `check` after each event."""
+class Step(Struct, frozen=True):
+    """A pause of a lesson.
 
-    def __init__(self, lesson: Lesson) -> None:
-        self.lesson = lesson
-        self.history = History(lesson.seed, lesson.scenario)
-        self.waiting = False
-        """Whether the lesson is waiting for the reader to continue."""
-        self._reached: list[tuple[int, NodeId]] = []
-        """For each moment: after how many events it was reached, and who "{who}" is."""
-        self.check()
-        while not self.waiting and self.history.world.now < LONGEST_START:
-            self.history.advance(inf)
-            self.check()
+    :param number: from 1
+    :param count: how many events have happened
+    :param text: that of the moment, with "{who}" filled in
+    """
 
-    @property
-    def moment(self) -> Moment:
-        """The last moment with a text that was reached."""
-        return next(moment for moment, _ in reversed(list(self._past)) if moment.text)
+    number: int
+    count: int
+    text: str
+    moment: Moment
 
-    @property
-    def text(self) -> str:
-        """The text of this moment. It does not change as time passes."""
-        who = next(who for moment, (_, who) in reversed(list(self._past)) if moment.text)
-        return self.moment.text.format(who=who)
 
-    @property
-    def place(self) -> tuple[int, int]:
-        """The number of this moment among those with a text, from 1, and how many there are."""
-        texts = [moment for moment in self.lesson.moments if moment.text]
-        return texts.index(self.moment) + 1, len(texts)
+class Course(Struct, frozen=True):
+    """A recorded lesson: its actions, and where their history pauses."""
 
-    @property
-    def finished(self) -> bool:
-        return len(self._reached) == len(self.lesson.moments)
+    lesson: Lesson
+    actions: tuple[Timed, ...]
+    steps: tuple[Step, ...]
 
-    @property
-    def _past(self) -> Iterator[tuple[Moment, tuple[int, NodeId]]]:
-        return zip(self.lesson.moments, self._reached, strict=False)
+    def step_at(self, count: int) -> Step:
+        """Return the last step that is reached after `count` events, or else the first one."""
+        return next((step for step in reversed(self.steps) if step.count <= count), self.steps[0])
 
-    def check(self) -> list[Event]:
-        """See whether the next moment has come. Returns the events that follow from it."""
-        if self.waiting or self.finished:
-            return []
-        moment = self.lesson.moments[len(self._reached)]
-        if not moment.when(self.history.world):
-            return []
-        self._reached.append((self.history.count, _find_first(self.history.world)))
-        self.waiting = bool(moment.text)
-        return [] if self.waiting else self._do(moment)
 
-    def resume(self) -> list[Event]:
-        """Resume after a pause, and return the events that follow immediately."""
-        self.waiting = False
-        return self._do(self.moment)
+def record(lesson: Lesson) -> Course:
+    """Run a lesson to its end, so that playing it never has to wait for a condition.
 
-    def _do(self, moment: Moment) -> list[Event]:
-        events = []
+    :raises ValueError: one of its moments does not come
+    """
+    history = History(lesson.seed, lesson.scenario)
+    steps: list[Step] = []
+    for moment in lesson.moments:
+        while not moment.when(history.world):
+            if history.advance(MAX_DURATION) is None:
+                raise ValueError(f"the lesson {lesson.name} is stuck after step {len(steps)}")
+        who = _find_first(history.world)
+        if moment.text:
+            steps.append(Step(len(steps) + 1, history.count, moment.text.format(who=who), moment))
         for action in moment.do:
-            target = action.target.format(who=self._reached[-1][1])
-            events += self.history.act(Action(action.kind, target))
-        return events
-
-    def rewind(self, count: int) -> None:
-        """Return to the state after the first `count` events, but not before the first text."""
-        first = next(i for i, moment in enumerate(self.lesson.moments) if moment.text)
-        count = max(count, self._reached[first][0])
-        self.history.rewind(count)
-        self._reached = [moment for moment in self._reached if moment[0] <= count]
-        last = self.lesson.moments[len(self._reached) - 1]
-        self.waiting = bool(last.text) and self._reached[-1][0] == count
+            history.act(Action(action.kind, action.target.format(who=who)))
+    return Course(lesson, tuple(history.actions), tuple(steps))
 
 
 _ORDER: Final = (Role.LEADER, Role.CANDIDATE, Role.PRE_CANDIDATE, Role.FOLLOWER)

@@ -29,26 +29,28 @@ WRITE: Final = Lesson(
         Moment(start, do=(Action("timeout", "1"),)),
         Moment(
             both(leads("1", 2), settled),
-            "S1 leads. The logs on the right already have two entries: who the members are, and "
+            "S1 leads. The logs already have two entries: who the members are, and "
             "the empty one with which each leader begins. Continue to write the value x.",
             do=(Action("write", "1"),),
         ),
         Moment(
             has("2", "x"),
-            "The leader has added x to its log and replicated it. The outlined entries are not "
-            "committed yet: so far a single failure could lose them.",
+            "The leader has added x to its log and sent it to the others. S2 and S5 have it "
+            "already, but their answers have not arrived. Until the leader knows that a majority "
+            "has x, it is not committed: the entry is only outlined, and the client waits.",
             source="wraft.core._consensus.follower:on_append_entries",
         ),
         Moment(
             applied("1", "x"),
             "Two followers have answered. With the leader that is a majority, so x is committed "
-            "and will survive the failure of any two members. The client gets its answer now.",
+            "and will survive the failure of any two members. The client gets its answer now. The "
+            "followers do not know this yet, so their copies are still outlined.",
             source=f"{_REPLICATION}:advance_commit",
         ),
         Moment(
             settled,
-            "With its next message the leader has told the others, and they have applied x, too. "
-            "Try it: stop two members and write again. Then stop a third one.",
+            "With its next message the leader has told the others, and they have applied x, too.",
+            task="Try it: stop two members and write again. Then stop a third one.",
             source=f"{_REPLICATION}:replicate",
         ),
     ),
@@ -62,19 +64,19 @@ OLD_TERM: Final = Lesson(
         Moment(start, do=(Action("timeout", "1"),)),
         Moment(
             both(leads("1", 2), settled),
-            "This is figure 8 of the Raft paper. S1 leads term 2. It accepts the value x, but only "
-            "S2 gets it: the others are cut off.",
+            "This is figure 8 of the Raft paper. S1 leads term 2. Continue to write the value x, "
+            "which only S2 gets, because the others are cut off.",
             do=(Action("split", "12"), Action("write", "1")),
         ),
         Moment(
             has("2", "x"),
-            "x is on two of five. Now S1 stops.",
+            "x is on two of five members. Continue to stop S1.",
             do=(Action("stop", "1"),),
         ),
         Moment(
             leads("5", 3),
-            "S5 wins term 3 with the votes of S3 and S4, which do not have x either. It accepts y, "
-            "and stops before anybody else has it.",
+            "S5 wins term 3 with the votes of S3 and S4, which do not have x either. Next it "
+            "accepts y, and stops before anybody else has it.",
             do=(
                 Action("write", "5"),
                 Action("cut", "5"),
@@ -87,15 +89,15 @@ OLD_TERM: Final = Lesson(
         Moment(in_term("1", 3), do=(Action("timeout", "1"),)),
         Moment(
             leads("1", 4),
-            "S1 is back, leads term 4, and sends x to the members that lack it. It also has an "
-            "empty entry of term 4, which comes after x.",
+            "S1 is back and leads term 4. It has added an empty entry of term 4 after x. Next it "
+            "finds out that S3 and S4 lack x, and sends it to them.",
             source="wraft.core._consensus.leader:start_term",
         ),
         Moment(
             replicated("x", 3),
-            "x is on three of five members. That looks committed, but S1 does not count it: x is "
-            "from term 2, and S1 leads term 4. To see why, let S1 and S2 fail. Anything committed "
-            "must survive that.",
+            "x is on four of five members, and S1 knows of three: a majority. Yet S1 does not "
+            "commit x, because x is from term 2, and only S1 and S2 have the entry of term 4. To "
+            "see why, continue to let S1 and S2 fail. Anything committed must survive that.",
             do=(
                 Action("cut", "1"),
                 Action("stop", "1"),
@@ -108,14 +110,15 @@ OLD_TERM: Final = Lesson(
         Moment(in_term("5", 4), do=(Action("timeout", "5"),)),
         Moment(
             leads("5", 5),
-            "S5 is back. Its last entry is from term 3, which is newer than x from term 2. So S3 "
-            "and S4 vote for it, although they have x and it does not.",
+            "S5 is back and leads term 5. When it asked for votes, its log ended with y from term "
+            "3, which is newer than x from term 2. So S3 and S4 voted for it, although they have x "
+            "and it does not.",
             source="wraft.core._consensus.log:Log.is_up_to_date",
         ),
         Moment(
             both(lacks("345", "x"), settled),
-            "S5 has overwritten x with its own entries, although a majority had x! But no promise "
-            "is broken, because nobody had said that x was committed. Let S1 and S2 return.",
+            "S5 has overwritten x on S3 and S4, although a majority had x! But no promise is "
+            "broken, because nobody had said that x was committed. Continue to restart S1 and S2.",
             do=(Action("start", "1"), Action("start", "2")),
             source="wraft.core._consensus.follower:merge",
         ),

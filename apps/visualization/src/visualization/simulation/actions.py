@@ -1,6 +1,7 @@
 """What a person can do to the cluster. Actions are part of the page's URL."""
 
 import re
+from math import ceil
 from typing import Final, Literal, TypeAlias, get_args
 
 from msgspec import Struct
@@ -13,7 +14,7 @@ Kind: TypeAlias = Literal[
 TICK: Final = 1e-5
 """Actions happen at multiples of this many seconds, so that a URL can name their exact time."""
 
-_ACTION: Final = re.compile(r"(\d{1,12})([a-z]+)([\d-]*)")
+_ACTION: Final = re.compile(r"(\d{1,12})([a-z]+)(\d{0,12})")
 
 
 class Action(Struct, frozen=True):
@@ -36,6 +37,14 @@ class Timed(Struct, frozen=True):
     @property
     def time(self) -> float:
         return self.tick * TICK
+
+
+def next_tick(time: float) -> int:
+    """Return the first tick that is not before `time`, in seconds."""
+    tick = ceil(time / TICK) - 1  # The division may round up.
+    while tick * TICK < time:
+        tick += 1
+    return tick
 
 
 def write_actions(actions: list[Timed]) -> str:

@@ -1,9 +1,9 @@
 """A replayable history: a seed and the user's timestamped actions."""
 
 from collections.abc import Sequence
-from math import ceil, inf
+from math import inf
 
-from visualization.simulation.actions import TICK, Action, Timed
+from visualization.simulation.actions import Action, Timed, next_tick
 from visualization.simulation.world import Event, Scenario, World
 
 
@@ -26,10 +26,14 @@ class History:
         self._done = 0
         """How many actions have happened."""
 
+    @property
+    def has_pending_actions(self) -> bool:
+        return self._done < len(self.actions)
+
     def advance(self, until: float) -> Event | None:
         """Let time pass up to the next event, or to `until` if there is none before."""
         while True:
-            action = self.actions[self._done] if self._done < len(self.actions) else None
+            action = self.actions[self._done] if self.has_pending_actions else None
             event = self.world.run(min(until, inf if action is None else action.time))
             if event is None:
                 if action is None or action.time > until:
@@ -40,19 +44,22 @@ class History:
                 self.count += 1
                 return event
 
-    def act(self, action: Action) -> list[Event]:
-        """Do something now. Actions that were still to come are forgotten.
+    def wait(self, until: float) -> None:
+        """Let time pass up to `until`, but stop short of the next event or action."""
+        if self.has_pending_actions:
+            until = min(until, self.actions[self._done].time)
+        self.world.now = max(self.world.now, min(until, self.world.next_time()))
 
-        Returns the resulting events. Time advances by less than `TICK`.
-        """
-        tick = ceil(self.world.now / TICK - 1e-6)
-        self.actions[self._done :] = [Timed(tick, action)]
-        events = []
-        while self._done < len(self.actions):
-            event = self.advance(self.actions[-1].time)
-            if event is not None:
-                events.append(event)
-        return events
+    def schedule(self, action: Action) -> float:
+        """Do something at the next tick, and return its time. Pending actions are forgotten."""
+        self.actions[self._done :] = [Timed(next_tick(self.world.now), action)]
+        return self.actions[-1].time
+
+    def act(self, action: Action) -> None:
+        """Schedule an action, and advance until it has happened."""
+        time = self.schedule(action)
+        while self.has_pending_actions:
+            self.advance(time)
 
     def rewind(self, count: int) -> None:
         """Return to the state after the first `count` events. Later actions happen again."""

@@ -92,7 +92,7 @@ class MemberStep(Event, frozen=True):
 
 
 class World:
-    """The members and their network at one time, which only `run` moves.
+    """The members and their network at one time.
 
     :param seed: the same seed and the same actions give the same history
     """
@@ -159,7 +159,10 @@ class World:
         )
 
     def run(self, until: float) -> Event | None:
-        """Let time pass up to the next event, or to `until` if there is none before."""
+        """Let time pass up to the next event, or to `until` if there is none before.
+
+        :param until: a finite time, because there may be no further event
+        """
         at = self.next_time()
         if at > until:
             self.now = max(self.now, until)

@@ -30,7 +30,10 @@ def describe(event: Event, action: Action) -> Happening:
 
 def _on_timeout(event: Event, _: Action) -> Happening:
     text = f"The election timeout of {name(event.member)} expires now. "
-    text += "It asks the others whether they would vote for it."
+    if isinstance(event, MemberStep) and event.after.role is Role.FOLLOWER:
+        text += "It is not a voter, so it starts no election."
+    else:
+        text += "It asks the others whether they would vote for it."
     return Happening(text, "wraft.core._consensus.election:on_election_timeout")
 
 

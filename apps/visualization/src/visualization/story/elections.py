@@ -80,6 +80,9 @@ def on_reply(event: MemberStep, sender: NodeId, message: VoteReply) -> Iterator[
     elif after.role is Role.CANDIDATE and before.role is Role.PRE_CANDIDATE:
         text = f"A majority would vote for {me}. So it starts term {after.term}, votes for itself "
         yield Happening(f"{text}and asks for the real votes.", f"{_ELECTION}:_finish_election")
+    elif after.term > before.term:
+        text = f"{me} learns of term {after.term} from {name(sender)}. It waits as a follower."
+        yield Happening(text, "wraft.core._consensus.raft:_accept_term")
     elif after.role is Role.FOLLOWER and before.role is not Role.FOLLOWER:
         yield Happening(f"A majority refuses {me}. It waits.", f"{_ELECTION}:_finish_election")
     elif after.role in (Role.CANDIDATE, Role.PRE_CANDIDATE):

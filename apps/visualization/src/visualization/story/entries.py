@@ -24,7 +24,7 @@ def on_append(event: MemberStep, sender: NodeId, message: AppendEntries) -> Iter
     if message.term < after.term:
         text = f"{me} refuses {leader}, which still believes it leads term {message.term}. "
         yield Happening(
-            f"{text}It replies with the newer term {after.term}.", f"{_FOLLOWER}:refuse"
+            f"{text}It replies with the newer term {after.term}.", f"{_FOLLOWER}:reject"
         )
         return
     if before.role is not Role.FOLLOWER:
@@ -34,12 +34,12 @@ def on_append(event: MemberStep, sender: NodeId, message: AppendEntries) -> Iter
         )
     if any(isinstance(sent, AppendReply) and not sent.accepted for sent in event.sent):
         text = f"{me} refuses: its log does not match {leader}'s at entry {message.prev_log_index}."
-        yield Happening(f"{text} {leader} will go back to where they match.", f"{_FOLLOWER}:refuse")
+        yield Happening(f"{text} {leader} will go back to where they match.", f"{_FOLLOWER}:reject")
         return
     removed = [item for item in before.log if item not in after.log]
     if removed:
         text = f"{me} removes {_listed(removed)}, never committed, where {leader} has others."
-        yield Happening(text, f"{_FOLLOWER}:_merge")
+        yield Happening(text, f"{_FOLLOWER}:merge")
     added = [item for item in after.log if item not in before.log]
     if added:
         yield Happening(f"{me} adds {_listed(added)}.", source, major=False)

@@ -81,7 +81,8 @@ def _on_message(
     elif isinstance(message, AppendReply):
         yield from entries.on_reply(event, sender, message, raft)
     elif isinstance(message, Forward):
-        text = f"{me} gets a new value from {name(sender)}, and adds it to its log."
+        outcome = "and adds it to its log" if after.log != before.log else "but does not add it"
+        text = f"{me} gets a new value from {name(sender)}, {outcome}."
         yield Happening(text, "wraft.core._consensus.leader:on_forward")
     elif isinstance(message, TimeoutNow):
         text = f"{name(sender)} wants {me} to lead, so {me} starts an election immediately."
