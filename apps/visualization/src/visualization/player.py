@@ -10,7 +10,7 @@ from visualization.lessons.catalogue import LESSONS
 from visualization.lessons.lesson import MAX_DURATION, Course, Step, record
 from visualization.simulation.actions import TICK, Action, next_tick
 from visualization.simulation.history import History
-from visualization.simulation.world import MEMBERS, Event, World
+from visualization.simulation.world import CONFIG, MEMBERS, Event, World
 from visualization.story.tell import tell
 from visualization.story.words import Happening
 from wraft.core import NodeId
@@ -22,8 +22,9 @@ MAX_REPLAY: Final = 50_000
 """The most events that opening an address replays, because the page is frozen meanwhile.
 At the default speed, they take over three hours to watch."""
 _STORY_LINES: Final = 30
-_MAX_STEP: Final = 1.0
-"""Simulated seconds that `step` waits for an event. In a healthy cluster no major one comes."""
+_MAX_STEP: Final = 2 * CONFIG.election_timeout
+"""Simulated seconds that `step` waits: the longest timeout. A healthy cluster has no major events,
+and a stopped one has no events at all."""
 _TOO_LONG: Final = Happening(
     f"This history is too long to open in full. You see it after {MAX_REPLAY:,} events.", ""
 )
