@@ -77,8 +77,8 @@ def test_one_can_break_the_cluster_and_share_its_history(
 
 
 def test_the_page_runs_when_it_is_opened_from_disk(page: Page, folder: Path) -> None:
-    page.goto(f"{(folder / 'index.html').as_uri()}#lesson=old-term")
-    expect(page.locator("#lesson-text")).to_contain_text("figure 8")
-    page.get_by_role("button", name="Step").click(click_count=2)  # the split, then the write
+    page.goto(f"{(folder / 'index.html').as_uri()}#lesson=old-term&step=4")
+    expect(page.locator("#lesson-text")).to_contain_text("leads term 4")
+    page.get_by_role("button", name="Step").click()
     page.locator("#now").get_by_role("button", name="code").click()
     expect(page.locator("#code-text")).to_contain_text("def ")
