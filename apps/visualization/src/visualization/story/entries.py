@@ -65,7 +65,7 @@ def on_reply(
     if after.commit_index > before.commit_index:
         new = [item for item in after.log if before.commit_index < item.index <= after.commit_index]
         text = f"{names(_holders(raft, after.commit_index))} have {_listed(new)}: a majority. "
-        yield Happening(f"{text}{me} commits.", source)
+        yield Happening(f"{me} knows that {text}It commits.", source)
         return
     reached = _match_indexes(raft)
     reached[event.member] = raft.durable_index
@@ -76,7 +76,7 @@ def on_reply(
             f"{names(_holders(raft, index))} have entry {index}: a majority. But it is from term "
         )
         text += f"{term}, and {me} leads term {raft.term}. Replicas alone do not commit it."
-        yield Happening(text, source)
+        yield Happening(f"{me} knows that {text}", source)
     elif message.accepted:
         text = f"{me} now knows that {follower} has the log up to entry {message.match_index}."
         yield Happening(text, f"{_REPLICATION}:on_append_reply", major=False)
