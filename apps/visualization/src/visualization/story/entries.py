@@ -24,7 +24,7 @@ def on_append(event: MemberStep, sender: NodeId, message: AppendEntries) -> Iter
     if message.term < after.term:
         text = f"{me} refuses {leader}, which still believes it leads term {message.term}. "
         yield Happening(
-            f"{text}It replies with the newer term {after.term}.", f"{_FOLLOWER}:refuse"
+            f"{text}It replies with the newer term {after.term}.", f"{_FOLLOWER}:reject"
         )
         return
     if before.role is not Role.FOLLOWER:
@@ -34,12 +34,12 @@ def on_append(event: MemberStep, sender: NodeId, message: AppendEntries) -> Iter
         )
     if any(isinstance(sent, AppendReply) and not sent.accepted for sent in event.sent):
         text = f"{me} refuses: its log does not match {leader}'s at entry {message.prev_log_index}."
-        yield Happening(f"{text} {leader} will go back to where they match.", f"{_FOLLOWER}:refuse")
+        yield Happening(f"{text} {leader} will go back to where they match.", f"{_FOLLOWER}:reject")
         return
     removed = [item for item in before.log if item not in after.log]
     if removed:
         text = f"{me} removes {_listed(removed)}, never committed, where {leader} has others."
-        yield Happening(text, f"{_FOLLOWER}:_merge")
+        yield Happening(text, f"{_FOLLOWER}:merge")
     added = [item for item in after.log if item not in before.log]
     if added:
         yield Happening(f"{me} adds {_listed(added)}.", source, major=False)
@@ -65,7 +65,7 @@ def on_reply(
     if after.commit_index > before.commit_index:
         new = [item for item in after.log if before.commit_index < item.index <= after.commit_index]
         text = f"{names(_holders(raft, after.commit_index))} have {_listed(new)}: a majority. "
-        yield Happening(f"{text}{me} commits.", source)
+        yield Happening(f"{me} knows that {text}It commits.", source)
         return
     reached = _match_indexes(raft)
     reached[event.member] = raft.durable_index
@@ -76,7 +76,7 @@ def on_reply(
             f"{names(_holders(raft, index))} have entry {index}: a majority. But it is from term "
         )
         text += f"{term}, and {me} leads term {raft.term}. Replicas alone do not commit it."
-        yield Happening(text, source)
+        yield Happening(f"{me} knows that {text}", source)
     elif message.accepted:
         text = f"{me} now knows that {follower} has the log up to entry {message.match_index}."
         yield Happening(text, f"{_REPLICATION}:on_append_reply", major=False)
