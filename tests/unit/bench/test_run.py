@@ -6,8 +6,6 @@ import pytest
 from bench.load.runner import Runner
 from bench.plan import Plan
 from bench.run import RunModel
-from bench.standard import run_standard
-from bench.state import Score
 from tests.unit.bench.simulated import Cluster, Loop
 from tests.unit.statuses import make_status
 from wraft.core import Config
@@ -89,32 +87,10 @@ def test_a_short_interval_is_no_spike_in_the_chart(window: Window, seconds: floa
     assert rates == pytest.approx([48] * max(9, len(rates)), abs=5)
 
 
-def test_the_standard_benchmark_scores_single_and_pipelined_writes(window: Window) -> None:
-    published: list[dict[int, Score]] = []
-    run_standard(window.runner, published.append)
+def test_a_run_that_ends_between_two_updates_replaces_the_last_one(window: Window) -> None:
+    window.start(iterations=500)
     window.finish()
-    assert [list(scores) for scores in published] == [[1], [1, 256]]
-    single, pipelined = published[-1].values()
-    assert single.writes_per_second == pytest.approx(1000 / single.median_ms, rel=0.05)
-    assert pipelined.writes_per_second > 100 * single.writes_per_second
-
-
-def test_stopping_the_standard_benchmark_skips_the_rest(window: Window) -> None:
-    published: list[dict[int, Score]] = []
-    run_standard(window.runner, published.append)
-    window.loop.run(2)
-    window.runner.stop()
+    window.runner.start(Plan(warm_up=0, iterations=2), lambda _: None)
     window.finish()
-    assert published == []
-
-
-@pytest.mark.parametrize("seconds", [0, 3])
-def test_a_run_that_loses_its_majority_leaves_the_scores_alone(
-    window: Window, seconds: int
-) -> None:
-    published: list[dict[int, Score]] = []
-    run_standard(window.runner, published.append)
-    window.loop.run(seconds)
-    window.subject.delay = 3600
-    window.finish()
-    assert published == []
+    window.model.update()
+    assert window.model.summary().startswith("2 iterations")

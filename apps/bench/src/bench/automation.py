@@ -1,7 +1,7 @@
 """The page's interface for programs, `globalThis.bench`.
 
     bench.run(planJSON)   returns a Promise of the result as JSON. It is rejected if the plan is
-                          invalid, a run is in progress, or the member has stopped
+                          invalid, any window has a run, or the cluster does not answer
     bench.stop()          ends the run early; the Promise gets the result so far
     bench.status()        returns the progress as JSON
     bench.pictures(on)    false: the page draws nothing, leaving the CPU to the run
@@ -21,10 +21,12 @@ import msgspec
 from js import Error, Object, Promise, document, globalThis, location, navigator
 from pyodide.ffi import create_once_callable, create_proxy, to_js
 
-from bench.load.runner import AlreadyRunning, Runner
+from bench.coordinator import Coordinator
+from bench.load.recorder import Phase
+from bench.load.runner import AlreadyRunning, Runner, RunStatus
 from bench.measurement.result import Environment, Result
 from bench.plan import InvalidPlan, parse_plan
-from wraft.core import Stopped
+from wraft.core import RaftError
 
 PACKAGES: Final = (
     *(
@@ -45,11 +47,14 @@ class Automation:
     :param set_drawing: called with whether the page should draw
     """
 
-    def __init__(self, runner: Runner, set_drawing: Callable[[bool], None]) -> None:
+    def __init__(
+        self, coordinator: Coordinator, runner: Runner, set_drawing: Callable[[bool], None]
+    ) -> None:
+        self._coordinator = coordinator
         self._runner = runner
         functions = {
             "run": self.run,
-            "stop": runner.stop,
+            "stop": lambda *_: coordinator.stop(),
             "status": self.status,
             "pictures": set_drawing,
         }
@@ -63,19 +68,25 @@ class Automation:
         """Start a run; return a Promise of its result."""
 
         def start(resolve: Any, reject: Any) -> None:
-            def done(result: Result) -> None:
-                resolve(result.to_json())
+            def done(outcome: Result | RaftError) -> None:
+                if isinstance(outcome, RaftError):
+                    reject(Error.new(str(outcome)))
+                else:
+                    resolve(outcome.to_json())
 
             try:
-                self._runner.start(parse_plan(plan), done)
-            except (InvalidPlan, AlreadyRunning, Stopped) as error:
+                self._coordinator.start(parse_plan(plan), done)
+            except (InvalidPlan, AlreadyRunning) as error:
                 reject(Error.new(str(error)))
 
         return Promise.new(create_once_callable(start))
 
     def status(self) -> str:
         """Return the progress as JSON."""
-        return msgspec.json.encode(self._runner.status()).decode()
+        status = self._runner.status()
+        if self._coordinator.is_busy and not status.running:
+            status = RunStatus(running=True, phase=Phase.WARMING)
+        return msgspec.json.encode(status).decode()
 
     def _on_visibility(self, _event: Any) -> None:
         self._runner.set_hidden(hidden=bool(document.hidden))

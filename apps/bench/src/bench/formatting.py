@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from datetime import datetime
+
 from bench.plan import Plan
 
 NONE = "\N{EN DASH}"
@@ -57,6 +60,11 @@ def ago(age: float | None) -> str:
     return f"{age:.0f} s ago" if age < 120 else f"{age / 60:.0f} min ago"
 
 
+def local_time(when: datetime) -> str:
+    """Format a date and time in this device's time zone: "2027-01-05 16:20:01"."""
+    return f"{when.astimezone():%Y-%m-%d %H:%M:%S}"
+
+
 def short(member: str) -> str:
     """Return the start of a member's id, enough to tell a few members apart."""
     return member[:6]
@@ -67,6 +75,14 @@ def iterations(number: int, took: float) -> str:
     noun = "iteration" if number == 1 else "iterations"
     speed = number / took if took > 0 else 0.0
     return f"{count(number)} {noun} in {took:.1f} seconds ({rate(speed)} per second)"
+
+
+def disturbed(disturbances: Sequence[str]) -> str:
+    """Return "Disturbed by isolation and errors."; "" without disturbances."""
+    if not disturbances:
+        return ""
+    *others, last = disturbances
+    return f"Disturbed by {', '.join(others)} and {last}." if others else f"Disturbed by {last}."
 
 
 def describe(plan: Plan) -> str:

@@ -47,6 +47,7 @@ class Report(Struct, frozen=True, array_like=True):
     run: str = ""  # the plan of the current run in this window; "" without a run
     rate: float = 0.0  # operations acknowledged per second in that run
     links: tuple[LinkReport, ...] = ()
+    hidden: bool = False  # unlike `not visible`, False if the page merely draws nothing
 
 
 def store_report(reports: dict[str, Report], report: Report) -> None:

@@ -13,21 +13,23 @@ from typing import Any, Final
 from js import document
 
 from bench.automation import Automation, environment
+from bench.coordinator import Coordinator
 from bench.load.runner import AlreadyRunning, Runner
+from bench.measurement.result import Result
 from bench.plan import Plan
 from bench.reporter import Reporter
 from bench.run import RunModel
-from bench.standard import run_standard
 from bench.state import BenchState
 from bench.view.charts import RecentWrites, RunCharts
 from bench.view.faults import Faults
 from bench.view.form import RunForm
 from bench.view.log import log_panel
-from bench.view.members import Members, links_panel, members_panel, start_obstacle
+from bench.view.members import Members, is_settled, links_panel, members_panel, start_obstacle
 from bench.view.parts import panel
 from bench.view.raw_state import raw_state
-from bench.view.results import downloads, results
+from bench.view.results import downloads, half_buttons, results
 from bench.view.scores import scores_panel
+from wraft.core import RaftError
 from wraft.web import FullRoom, Root
 from wraft.web import html as h
 from wraft.web.app import PageOptions
@@ -50,16 +52,20 @@ class BenchPage:
         """Draw into `root`, and update it from then on."""
         self._room = room
         self._runner = Runner(room, environment=environment(room.internals.durability))
+        self._coordinator = Coordinator(room, self._runner)
+        self._start_error = ""
         self._run = RunModel(self._runner)
         self._reporter = Reporter(room, self._run)
-        self._form = RunForm(self._start, self._runner.stop)
+        self._form = RunForm(self._start, self._coordinator.stop)
         self._faults = Faults(room, lambda member: self._members().name(member), self._leave)
         self._charts = RunCharts(self._run)
         self._recent_writes = RecentWrites()
         self._starts_when_complete = room.route == "/run"
         self._drawing = True
         self._shows_raw_state = False
-        self._automation = Automation(self._runner, lambda on: setattr(self, "_drawing", on))
+        self._automation = Automation(
+            self._coordinator, self._runner, lambda on: setattr(self, "_drawing", on)
+        )
         self._root = Root(root, self._view, refresh=self.refresh, report=room.report)
         self._root.draw()
         self._task = asyncio.create_task(self._update_always())
@@ -78,9 +84,10 @@ class BenchPage:
     def _update(self, tick: int) -> None:
         now = asyncio.get_running_loop().time()
         visible = self._drawing and not document.hidden
-        if self._starts_when_complete and not start_obstacle(self._room.status):
+        if self._starts_when_complete and is_settled(self._room.status):
             self._starts_when_complete = False
             self._start_standard()
+        self._coordinator.update()
         self._run.update()
         self._recent_writes.add(now, self._room.state.writes)
         self._reporter.update(now, visible=visible)
@@ -97,10 +104,17 @@ class BenchPage:
         """Say which benchmark runs, and where; "" if none does."""
         if self._run.running:
             return f"Running in this window: {self._run.description}."
-        for member in self._reporter.others:
-            if members.is_connected(member) and (run := members.run(member)):
-                return f"Running in {members.name(member)}: {run}."
-        return ""
+        if self._coordinator.is_busy:
+            return "Starting…"
+        run = self._room.state.run
+        if run is None:
+            return ""
+        if run.member == members.status.node_id:
+            return "Finishing…"
+        name = members.name(run.member)
+        if not members.is_connected(run.member):
+            return f"Waiting for {name}, which was disconnected during its run."
+        return f"Running in {name}: {run.description}."
 
     def _view(self) -> h.Element:
         room = self._room
@@ -109,13 +123,17 @@ class BenchPage:
         obstacle = start_obstacle(members.status)
         activity = self._activity(members)
         can_start = not (obstacle or activity)
-        text = activity or obstacle or "No benchmark is running."
+        is_busy = self._coordinator.is_busy
+        # Without a majority a lease cannot expire, so the obstacle is what the user must know.
+        text = activity if is_busy else obstacle or activity or "No benchmark is running."
         state = h.p(text, class_="state", role="status", data_testid="bench-state")
-        form = self._form.view(running=run.running, can_start=not obstacle)
-        files = downloads(self._runner.result, room)
+        form = self._form.view(running=is_busy, can_start=can_start)
+        files = downloads(None if is_busy else self._coordinator.result, room)
+        halves = None if is_busy else half_buttons(self._coordinator.halves, run)
+        error = h.p(self._start_error or None, class_="form-error", role="alert")
         left = (
-            scores_panel(room.state.scores, self._start_standard, can_start=can_start),
-            panel("run", "Choose the settings", form, results(run), files),
+            scores_panel(room.state, members, self._start_standard, can_start=can_start),
+            panel("run", "Choose the settings", form, halves, results(run), files),
             self._faults.view(members.status.connected),
             self._raw_state(),
         )
@@ -126,7 +144,7 @@ class BenchPage:
             links_panel(members),
         )
         return h.main(
-            h.header(h.h1("Cluster benchmark"), state, class_="top"),
+            h.header(h.h1("Cluster benchmark"), state, error, class_="top"),
             h.div(h.div(left, class_="column"), h.div(right, class_="column"), class_="columns"),
             class_="bench",
         )
@@ -143,16 +161,20 @@ class BenchPage:
         return panel("raw", "Raft state", details)
 
     def _start(self, plan: Plan) -> None:
+        self._start_error = ""
         with suppress(AlreadyRunning):  # a program has just started a run, which is shown instead
-            self._runner.start(plan, lambda _result: None)
-        self._run.update()
+            self._coordinator.start(plan, self._on_outcome)
 
     def _start_standard(self) -> None:
+        self._start_error = ""
         with suppress(AlreadyRunning):
-            run_standard(self._runner, self._room.do.set_scores)
-        self._run.update()
+            self._coordinator.start_standard(self._on_outcome)
+
+    def _on_outcome(self, outcome: Result | RaftError) -> None:
+        if isinstance(outcome, RaftError):
+            self._start_error = f"Your run did not start: {outcome}."
 
     def _leave(self) -> None:
-        self._runner.stop()
+        self._coordinator.stop()
         self._task.cancel()
         self._room.internals.stop()

@@ -95,6 +95,7 @@ def _visible_facts(report: Report) -> tuple[object, ...]:
         report.voted_for,
         report.snapshot_index,
         report.visible,
+        report.hidden,
         report.run,
         tuple((link.peer, link.state, link.path) for link in report.links),
     )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
-from js import location
+from js import document, location
 
 from bench import __version__
 from bench.member_reports import LinkReport, Report
@@ -69,6 +69,7 @@ class Reporter:
             storage_used=internals.storage_used,
             storage_quota=internals.storage_quota or 0,
             visible=visible,
+            hidden=bool(document.hidden),
             version=__version__,
             run=self._run.description,
             rate=round(self._run.rate) if self._run.running else 0.0,

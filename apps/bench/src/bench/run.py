@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from math import log
 
-from bench.formatting import count, describe, iterations, milliseconds, rate
+from bench.formatting import count, describe, disturbed, iterations, milliseconds, rate
 from bench.load.generator import Load
 from bench.load.runner import Runner
 from bench.measurement.histogram import BUCKET_RATIO, Histogram
+from bench.measurement.result import Result
 from bench.measurement.timeline import INTERVAL, Mark
 
 _RECENT = 4
@@ -26,19 +27,37 @@ class RunModel:
     def __init__(self, runner: Runner) -> None:
         self._runner = runner
         self._load: Load | None = None
+        self._newest: Load | None = None
+        self._result: Result | None = None
         self._latencies = Histogram()
         self._series: tuple[Rows, Rows] = [], []
 
     def update(self) -> None:
         """Follow the current run, if another one has started."""
-        if self._runner.load not in (None, self._load):
-            self._load = self._runner.load
+        if self._runner.last_load is not self._newest:
+            self._load = self._newest = self._runner.last_load
+            self._result = None
             self._series = ([], [])
+
+    def show(self, load: Load, result: Result) -> None:
+        """Show an ended run instead of the last one, until another one starts."""
+        self._load = load
+        self._result = result
+        self._series = ([], [])
+
+    def shows(self, load: Load) -> bool:
+        """Whether the figures and charts are those of `load`."""
+        return load is self._load
 
     @property
     def running(self) -> bool:
         """Whether a run is in progress."""
         return self._runner.load is not None
+
+    @property
+    def result(self) -> Result | None:
+        """The result of the run that is shown; None during a run."""
+        return None if self.running else self._result or self._runner.result
 
     @property
     def length(self) -> float:
@@ -114,8 +133,8 @@ class RunModel:
 
     def verdict(self) -> str:
         """Return the check of the last run, and what was unusual in it; "" during a run."""
-        result = self._runner.result
-        if result is None or self.running:
+        result = self.result
+        if result is None:
             return ""
         verdict = result.verdict
         checked = f"{count(verdict.checked)} of {count(verdict.total)} operations checked"
@@ -126,6 +145,8 @@ class RunModel:
             sentences.append(f"No answer at the end of the run: {count(result.unknown)}.")
         if result.not_started:
             sentences.append(f"Due but never started: {count(result.not_started)}.")
+        if result.disturbances:
+            sentences.append(disturbed(result.disturbances))
         if result.ended not in {"time", "iterations"}:
             sentences.append(f"The run ended early: {result.ended}.")
         return " ".join(sentences)

@@ -1,10 +1,11 @@
-"""The standard benchmark: one run with single writes, and one with pipelined writes."""
+"""The standard benchmark: one half with single writes, and one with pipelined writes."""
 
-from collections.abc import Callable
+from collections.abc import Sequence
 from typing import Final
 
-from bench.load.runner import Runner
-from bench.measurement.result import Result
+from msgspec.structs import replace
+
+from bench.measurement.result import Result, Standard
 from bench.plan import Plan
 from bench.state import Score
 
@@ -14,25 +15,25 @@ PLANS: Final = {
 }
 
 
-def run_standard(runner: Runner, publish: Callable[[dict[int, Score]], object]) -> None:
-    """Run the plans in turn, until one ends early or leaves a write unanswered.
+def failure(half: Result) -> str:
+    """Say why a half has no score, which ends the run; "" if it has one."""
+    if half.ended != "time":
+        return "it was stopped" if half.ended == "stopped" else half.ended
+    if half.unknown or not half.writes.acknowledged:
+        return "the cluster stopped answering"
+    return ""
 
-    :param publish: called with the scores so far, after each run that has a score
-    :raises AlreadyRunning: the previous run has not ended
-    """
-    remaining = list(PLANS.values())
-    scores: dict[int, Score] = {}
 
-    def start_next() -> None:
-        if remaining:
-            runner.start(remaining.pop(0), on_result)
+def score(half: Result, run: str) -> Score:
+    """Return the score of a half of the run with the id `run`."""
+    return Score(half.writes.per_second, half.writes.latency.p50, run, half.disturbances)
 
-    def on_result(result: Result) -> None:
-        writes = result.writes
-        is_complete = not (result.unknown or result.errors or result.outside_errors)
-        if result.ended == "time" and is_complete:
-            scores[result.plan.outstanding] = Score(writes.per_second, writes.latency.p50)
-            publish(dict(scores))
-            start_next()
 
-    start_next()
+def combine(halves: Sequence[Result]) -> Result:
+    """Return the result of the last half, with the whole run in its field `standard`."""
+    whole = Standard(
+        abandoned=failure(halves[-1]),
+        disturbances=tuple(dict.fromkeys(text for half in halves for text in half.disturbances)),
+        halves=dict(zip(PLANS, halves, strict=False)),
+    )
+    return replace(halves[-1], standard=whole)

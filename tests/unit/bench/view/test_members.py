@@ -2,7 +2,7 @@ import re
 from typing import Any
 
 from bench.view.log import log_panel
-from bench.view.members import Members, members_panel, missing_members
+from bench.view.members import Members, is_settled, members_panel, missing_members
 from tests.unit.bench.reports import make_report, show
 from tests.unit.statuses import make_status
 from wraft.core.status import PeerStatus
@@ -40,6 +40,24 @@ def test_cards_have_the_order_of_the_hosts_and_the_reported_values() -> None:
     assert "Id b Term 2 Leader a Vote a Last entry 9 Committed 7 Applied 7" in page.text
     assert re.search("Snapshot none Storage 512 KB of 5 MB .* Durability browser", page.text)
     assert "width: 10.0%" in repr(page.draw())
+
+
+def test_a_member_has_no_role_while_it_is_absent_or_its_report_is_of_an_earlier_term() -> None:
+    reports = {"b": make_report("b", role="leader", run="1 at a time")}
+
+    def cards(**status: Any) -> str:
+        known = Members(make_status(**status), reports, {"b": 1.0})
+        return show(lambda: members_panel(known, "browser")).text
+
+    assert "leader" in cards()
+    assert "leader" not in cards(term=3)
+    assert not re.search("leader|Running", cards(connected=("c",)))
+
+
+def test_a_cluster_is_settled_once_all_voters_are_connected_and_have_a_leader() -> None:
+    assert is_settled(make_status())
+    for change in ({"connected": ("b",)}, {"leader": None}, {"outgoing": ("a",)}):
+        assert not is_settled(make_status(**change))
 
 
 def test_a_run_needs_all_voters() -> None:

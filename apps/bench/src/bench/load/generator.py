@@ -41,7 +41,7 @@ SPARSE_FROM: Final = 64
 _REFUSED: Final = (NoLeader, Overloaded, TooLarge, CommandFailed)
 """After these errors a write has no effect and never will."""
 
-_FATAL: Final = (Stopped, StorageFailed, StateFailed, InvariantBroken)
+FATAL: Final = (Stopped, StorageFailed, StateFailed, InvariantBroken)
 """After these errors the member answers no operation."""
 
 
@@ -135,9 +135,9 @@ class Load:
         self._update_later()
         self._turn()
 
-    def stop(self) -> None:
+    def stop(self, reason: str = "stopped") -> None:
         """End the measurement early."""
-        self._finish("stopped")
+        self._finish(reason)
 
     @property
     def seconds(self) -> float:
@@ -350,7 +350,7 @@ class Load:
         if slot.value is not None:
             outcome = Outcome.REFUSED if isinstance(error, _REFUSED) else Outcome.UNKNOWN
             self._record(number, slot, outcome)
-        if isinstance(error, _FATAL) and not self._halted:
+        if isinstance(error, FATAL) and not self._halted:
             # Finish later: the other outstanding operations are about to fail, too, and count.
             self._halted = True
             self._scheduler.call_soon(partial(self._finish, str(error)))

@@ -37,7 +37,7 @@ class Recorder:
     def __init__(self, plan: Plan, phase_changed: Callable[[Phase], None]) -> None:
         self.phase = Phase.WARMING
         self.reason = ""
-        """Why it ended: "time", "iterations", "stopped", or the error that halted the member."""
+        """Why it ended: "time", "iterations", "stopped", or what interrupted it."""
         self.measured = Counts()
         self.outside = Counts()
         """Operations answered during the warm-up or after the end of the measurement."""

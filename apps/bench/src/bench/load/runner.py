@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 import msgspec
 from msgspec import Struct
 
+from bench.load.disturbances import Disturbances
 from bench.load.generator import Load, Scheduler, Target
 from bench.load.recorder import Phase
 from bench.measurement.linearizability import check
@@ -74,6 +75,8 @@ class Runner:
         self._utc_now = utc_now
         self._run: _Run | None = None
         self._hidden = False
+        self.last_load: Load | None = None
+        """The load of the run that started last, even if that has ended."""
         self.result: Result | None = None
         """The result of the last run that ended."""
 
@@ -82,8 +85,8 @@ class Runner:
         """The load of the current run; None without a run."""
         return None if self._run is None else self._run.load
 
-    def start(self, plan: Plan, done: Callable[[Result], None]) -> None:
-        """Start a run; call `done` with its result.
+    def start(self, plan: Plan, done: Callable[[Result], None]) -> Load:
+        """Start a run and return its load; call `done` with its result later.
 
         :raises AlreadyRunning: the previous run has not ended
         :raises Stopped: the member has never been started
@@ -105,12 +108,20 @@ class Runner:
             self._scheduler.time,
             hidden=self._hidden,
         )
+        self.last_load = load
+        self.update()
         load.start()
+        return load
 
-    def stop(self) -> None:
+    def stop(self, reason: str = "stopped") -> None:
         """End the current run early, if there is one. Its `done` gets the result so far."""
         if self._run is not None:
-            self._run.load.stop()
+            self._run.load.stop(reason)
+
+    def update(self) -> None:
+        """Look for disturbances in the other members' reports, which cause no event."""
+        if self._run is not None:
+            self._run.disturbances.on_reports(self._subject.state.reports)
 
     def status(self) -> RunStatus:
         """Return the progress of the current run."""
@@ -154,6 +165,7 @@ class _Run:
         self._hidden_at_start = hidden
         self._visibility_changes = 0
         self._elections = 0
+        self.disturbances = Disturbances(subject.status)
         self._before = _member_state(subject)
         self._stop_observing = subject.observe_events(self._on_event)
 
@@ -162,6 +174,7 @@ class _Run:
         self._mark(HIDDEN if hidden else VISIBLE, "")
 
     def _on_event(self, event: Event) -> None:
+        self.disturbances.on_event(event)
         if isinstance(event, LeaderChanged):
             if event.leader is None:
                 self._mark(ELECTION, f"no leader is known in term {event.term}")
@@ -184,7 +197,7 @@ class _Run:
         recorder = self.load.recorder
         timeline = recorder.timeline
         seconds = load.seconds
-        return Result(
+        result = Result(
             plan=load.plan,
             started=self._started,
             ended=recorder.reason,
@@ -211,6 +224,8 @@ class _Run:
             before=self._before,
             after=_member_state(self._subject),
         )
+        result.disturbances = self.disturbances.conclude(result)
+        return result
 
 
 def _member_state(subject: Subject) -> MemberState:

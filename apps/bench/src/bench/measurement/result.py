@@ -84,15 +84,30 @@ class MemberState(Struct, frozen=True, kw_only=True):
     error: str | None
 
 
+class Standard(Struct, frozen=True, kw_only=True):
+    """A whole standard run."""
+
+    abandoned: str
+    """Why it ended without both scores; "" if it is complete."""
+    disturbances: tuple[str, ...]
+    """Those of both halves."""
+    halves: dict[str, Result]
+    """The results of "single" and, if it was started, of "pipelined"."""
+
+
 class Result(Struct, kw_only=True):
     """One run. Times are seconds from its start, which is the start of the warm-up."""
 
     format: int = FORMAT
+    standard: Standard | None = None
+    """The whole run, if it was a standard one. The other fields then describe its last half."""
+    disturbances: tuple[str, ...] = ()
+    """What may have distorted the figures, such as "an election"; empty for a clean run."""
     plan: Plan
     started: str
     """The date and time of the start, UTC (ISO 8601)."""
     ended: str
-    """Why it ended: "time", "iterations", "stopped", or the error that halted the member."""
+    """Why it ended: "time", "iterations", "stopped", or what interrupted it."""
     seconds: float
     """The length of the measurement."""
     writes: Operations
@@ -133,7 +148,8 @@ class Result(Struct, kw_only=True):
     def to_csv(self) -> str:
         """Return the points as a table. All other fields come first, in lines that start with #.
 
-        A mark is in the row of the interval in which it happened.
+        A mark is in the row of the interval in which it happened. The table of a standard run is
+        that of its last half. The half before is in lines that start with `# single:`.
         """
         text = io.StringIO()
         text.writelines(f"# {name}: {value}\n" for name, value in self._comments())
@@ -149,6 +165,8 @@ class Result(Struct, kw_only=True):
 
     def _comments(self) -> Iterator[tuple[str, str]]:
         fields = msgspec.to_builtins(self)
+        if self.standard is not None:
+            fields["standard"]["halves"] = list(self.standard.halves)
         for name, value in fields.items():
             if name in {"points", "marks"}:
                 continue
@@ -156,6 +174,9 @@ class Result(Struct, kw_only=True):
                 del value.get("latency", value)["histogram"]
             text = value if isinstance(value, str) else msgspec.json.encode(value).decode()
             yield name, " ".join(text.splitlines())
+        if self.standard is not None:
+            for name, half in list(self.standard.halves.items())[:-1]:
+                yield from ((name, line) for line in half.to_csv().splitlines())
 
 
 def summarize(histogram: Histogram, seconds: float) -> Operations:

@@ -49,8 +49,17 @@ class Members(NamedTuple):
         """Whether it is this member, or connected to it."""
         return member == self.status.node_id or member in self.status.connected
 
+    def role(self, member: str) -> str:
+        """Return a member's role; "" if it is absent, or has not reported since an election."""
+        report = self.reports.get(member)
+        if report is None or not self.is_connected(member) or report.term < self.status.term:
+            return ""
+        return report.role
+
     def run(self, member: str) -> str:
         """Describe the run in a member's window; "" if it has none, or its report is stale."""
+        if not self.is_connected(member):
+            return ""
         age = self.ages.get(member, 0)
         return self.reports[member].run if age is not None and age < STALE_AFTER else ""
 
@@ -72,6 +81,12 @@ def start_obstacle(status: Status) -> str:
     if len(present) <= len(status.voters) // 2:
         return "A run needs a majority. Open or reconnect another window."
     return ""
+
+
+def is_settled(status: Status) -> bool:
+    """Whether the cluster has formed and all voters are connected, so a run can be clean."""
+    is_forming = missing_members(status) or status.configuration.outgoing or status.leader is None
+    return not is_forming and set(status.voters) <= {status.node_id, *status.connected}
 
 
 def members_panel(members: Members, durability: str) -> h.Element:
@@ -100,7 +115,7 @@ def _card(members: Members, member: str, durability: str) -> h.Element:
         h.h3(
             h.span(class_=["lamp", (status.error if own else not connected) and "error"]),
             h.span(members.name(member), data_fact="title"),
-            h.span(report.role if report else None, class_="role"),
+            h.span(members.role(member) or None, class_="role"),
         ),
         h.p(note if connected else f"not connected; {note}", class_="quiet"),
         h.dl(_fact(member, *fact) for fact in [("Id", short(member)), *facts]),

@@ -1,10 +1,12 @@
 """The scores of the standard benchmark, and the button that starts it."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
+from datetime import UTC, datetime
 
-from bench.formatting import milliseconds, rate
+from bench.formatting import disturbed, local_time, milliseconds, rate
 from bench.standard import PLANS
-from bench.state import Score
+from bench.state import BenchState, Score
+from bench.view.members import Members
 from bench.view.parts import button
 from wraft.web import html as h
 
@@ -21,10 +23,10 @@ _YARDSTICK = (
 
 
 def scores_panel(
-    scores: Mapping[int, Score], start: Callable[[], None], *, can_start: bool
+    state: BenchState, members: Members, start: Callable[[], None], *, can_start: bool
 ) -> h.Element:
     """One tile for each plan."""
-    tiles = (_tile(name, scores.get(plan.outstanding)) for name, plan in PLANS.items())
+    tiles = (_tile(name, state) for name in PLANS)
     return h.section(
         h.dl(tiles, class_="tiles"),
         button(
@@ -34,28 +36,77 @@ def scores_panel(
             on_click=start,
             data_testid="standard-start",
         ),
+        h.p(
+            _origin(state, members),
+            h.span(_abandoned(state), class_="caveat"),
+            class_="outcome",
+            role="status",
+            data_testid="standard-outcome",
+        ),
         h.p(_EXPLANATION, class_="hint"),
         h.p(_YARDSTICK, class_="hint"),
-        h.p(_headline(scores), hidden=True, data_headline=""),  # for the demo's front page
+        h.p(headline(state), hidden=True, data_headline=""),  # for the demo's front page
         class_="panel scores",
         aria_label="Standard benchmark",
         key="scores",
     )
 
 
-def _tile(name: str, score: Score | None) -> h.Element:
+def _tile(name: str, state: BenchState) -> h.Element:
     label = h.dt(f"{name.capitalize()} writes, {PLANS[name].outstanding} at a time")
+    score = state.scores.get(PLANS[name].outstanding)
+    is_old = score is not None and name not in _new_scores(state)
     value: h.Child = h.small("not measured yet")
     if score is not None:
-        latency = h.small(f"{milliseconds(score.median_ms)} each (median)")
-        value = f"{rate(score.writes_per_second)}/s ", latency
-    return h.div(label, h.dd(value, data_testid=f"score-{name}"), key=name)
+        value = (
+            f"{rate(score.writes_per_second)}/s ",
+            h.small(f"{milliseconds(score.median_ms)} each (median)"),
+            is_old and h.small("From an earlier run.", class_="caveat"),
+            bool(score.disturbances) and h.small(disturbed(score.disturbances), class_="caveat"),
+        )
+    return h.div(
+        label, h.dd(value, class_=[is_old and "old"], data_testid=f"score-{name}"), key=name
+    )
 
 
-def _headline(scores: Mapping[int, Score]) -> str:
-    parts = [
-        f"{rate(score.writes_per_second)} {name} ({milliseconds(score.median_ms)} each)"
+def _new_scores(state: BenchState) -> dict[str, Score]:
+    """Return the scores of the standard run that began last, by the name of their half."""
+    return {
+        name: score
         for name, plan in PLANS.items()
-        if (score := scores.get(plan.outstanding))
-    ]
-    return f"Writes per second: {' and '.join(parts)}." if parts else ""
+        if (score := state.scores.get(plan.outstanding))
+        and state.standard is not None
+        and score.run == state.standard.id
+    }
+
+
+def _origin(state: BenchState, members: Members) -> str:
+    if state.standard is None:
+        return ""
+    started = local_time(datetime.fromtimestamp(state.standard.started, UTC))
+    return f"Started in {members.name(state.standard.member)}, {started}. "
+
+
+def _abandoned(state: BenchState) -> str:
+    standard = state.standard
+    if standard is None or len(_new_scores(state)) == len(PLANS):
+        return ""
+    if state.run is not None and state.run.id == standard.id:
+        return ""
+    return f"The run was abandoned: {standard.failure}."
+
+
+def headline(state: BenchState) -> str:
+    """Summarize the standard run that began last; "" until it has a score or is abandoned."""
+    scores = _new_scores(state)
+    figures = " and ".join(
+        f"{rate(score.writes_per_second)} {name} ({milliseconds(score.median_ms)} each)"
+        for name, score in scores.items()
+    )
+    disturbances = dict.fromkeys(text for score in scores.values() for text in score.disturbances)
+    sentences = (
+        figures and f"Writes per second: {figures}.",
+        disturbed(list(disturbances)),
+        _abandoned(state),
+    )
+    return " ".join(filter(None, sentences))
