@@ -154,6 +154,8 @@ def use_the_benchmark(demo: Demo, mouse: Mouse) -> None:
     mouse.click(app.get_by_test_id("bench-stop"))
     for start in "standard-start", "bench-start":
         expect(state).to_have_text("No benchmark is running.")
+        for half in app.locator(".halves button").all():  # only if a run got to its second half
+            mouse.click(half)
         mouse.click(app.get_by_test_id(start))
         mouse.click(app.get_by_test_id("bench-stop"))
     expect(state).to_have_text("No benchmark is running.")
