@@ -14,12 +14,7 @@ _EXPLANATION = (
     "Single writes wait for each other. Pipelined writes do not: {outstanding} are in flight at a "
     "time, and share messages."
 ).format(outstanding=PLANS["pipelined"].outstanding)
-_YARDSTICK = (
-    "The original WRaft, in Rust, measures single writes, and cannot pipeline. Side by side on two "
-    "server cores, it made about 750 per second at the leader and 450 at a follower, and this page "
-    "reached 91 to 99% of that (70% on a slower machine). Its author's 2,000 per second are from "
-    "another machine."
-)
+_HINT = "Scores depend on the machine and the browser, so compare only those of one setup."
 
 
 def scores_panel(
@@ -44,7 +39,7 @@ def scores_panel(
             data_testid="standard-outcome",
         ),
         h.p(_EXPLANATION, class_="hint"),
-        h.p(_YARDSTICK, class_="hint"),
+        h.p(_HINT, class_="hint"),
         h.p(headline(state), hidden=True, data_headline=""),  # for the demo's front page
         class_="panel scores",
         aria_label="Standard benchmark",
