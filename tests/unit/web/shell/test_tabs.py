@@ -56,6 +56,13 @@ async def test_a_list_that_was_only_visited_does_not_open_without_its_link(tabs:
     assert tab.page.screen == "overview"
 
 
+async def test_three_windows_start_a_list_only_if_there_is_none_to_continue(tabs: Tabs) -> None:
+    await tabs.open("#three-windows").shows_app()
+    tab = tabs.open("#three-windows")
+    await eventually(lambda: tab.page.screen in {"overview", "running"})
+    assert tab.page.screen == "overview"
+
+
 async def test_a_new_tab_takes_over_after_the_old_one_has_stopped(tabs: Tabs) -> None:
     tabs.settings = replace(tabs.settings, durability=Durability.BROWSER)
     old = await with_data(tabs)

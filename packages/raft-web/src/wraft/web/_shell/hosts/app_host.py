@@ -141,6 +141,9 @@ class AppHost:
             await self._tab.view(_load(self._settings.entry), fragment.view_key, fragment.route)
         elif fragment.overview:
             await self._show_overview()
+        elif text == f"#{THREE_WINDOWS}" and last_bookmark(local_area(), self._settings.name):
+            self._messages.show(_("Choose what to open in three windows."), "note")
+            await self._show_overview(done=self._offer_windows)
         elif fragment.new is not None:
             key = self._settings.new_key(fragment.new)
             choose_kind(self._tab.store(key))
@@ -165,13 +168,16 @@ class AppHost:
             else:  # It may be a stranger's, who has talked the user into one tap.
                 await self._show_overview()
 
-    async def _show_overview(self) -> None:
-        """Show what this browser stores."""
+    async def _show_overview(self, *, done: Callable[[], None] = lambda: None) -> None:
+        """Show what this browser stores.
+
+        :param done: called when the member of the chosen cluster runs
+        """
         await Overview(
             self._document,
             local_area(),
             this_browser(),
-            enter=lambda key, new: self._document.spawn(self._enter(key, bootstrap=new)),
+            enter=lambda key, new: self._document.spawn(self._enter(key, bootstrap=new, done=done)),
             make_state=lambda: _load(self._settings.entry).make_state(),
         ).show()
 

@@ -25,7 +25,10 @@ OVERVIEW: Final = "overview"
 """The fragment of the page that lists all that is stored in this browser."""
 
 THREE_WINDOWS: Final = "three-windows"
-"""The fragment that creates a cluster, and offers to open it on two of the site's other hosts."""
+"""The fragment that offers to open a cluster on two of the site's other hosts.
+
+The user chooses it in the overview. If this browser stores none, it is a new one.
+"""
 
 NEW: Final = {f"new-{kind}": kind for kind in Kind} | {THREE_WINDOWS: Kind.DEVICES}
 """The fragments that create a cluster of each kind."""
