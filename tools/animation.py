@@ -37,7 +37,7 @@ def play(demo: Demo, server: Server) -> Iterator[float]:
     demo.page.get_by_role("button", name="Take the last seat").click()
     refused = demo.refused_window()
     yield 5
-    refused.app.get_by_role("button", name="Keep theirs").click()
+    refused.app.get_by_role("button", name="Dismiss").click()
 
     leader.press("Close")
     expect(confirmed).to_have_count(3)

@@ -97,11 +97,11 @@ class Demo:
         return sorted(self.windows, key=lambda window: not text.startswith(window.name))
 
     def race(self) -> str:
-        """Let two windows take the last seat, and the refused one give in. Returns the item."""
+        """Let two windows try to take the last seat. Returns the item."""
         self.page.get_by_role("button", name="Take the last seat").click()
         refused = self.refused_window()
-        refused.app.get_by_role("button", name="Keep theirs").click()
-        return refused.app.locator("li:not(.failed) label", has_text="Last seat").inner_text()
+        seat = refused.app.locator("li label", has_text="Last seat: Window")
+        return seat.filter(has_not_text=refused.name).inner_text()
 
     def refused_window(self) -> DemoWindow:
         """Wait until a rule has refused a window's change, and return that window."""

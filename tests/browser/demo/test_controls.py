@@ -100,15 +100,13 @@ def use_the_list(demo: Demo, mouse: Mouse) -> None:
     mouse.click(second.app.get_by_label("Delete: tea"))
     first.expect_saved("milk", "rice")
 
-    for choice in "Keep theirs", "Keep mine":
-        mouse.press("Start over")
-        demo.expect_connected()
-        demo.windows[0].add("bread")  # A phone shows only the next suggestion.
-        mouse.press("Take the last seat")
-        refused = demo.refused_window()
-        mouse.click(refused.app.get_by_test_id("show-refused"))
-        mouse.click(refused.app.get_by_role("button", name=choice))
-        expect(refused.app.locator("li.failed")).to_have_count(0)
+    mouse.press("Start over")
+    demo.expect_connected()
+    demo.windows[0].add("bread")  # A phone shows only the next suggestion.
+    mouse.press("Take the last seat")
+    refused = demo.refused_window()
+    mouse.click(refused.app.get_by_role("button", name="Dismiss"))
+    expect(refused.app.get_by_test_id("message")).to_be_hidden()
 
 
 def use_the_panels(demo: Demo, mouse: Mouse) -> None:
@@ -141,6 +139,8 @@ def follow_the_links(mouse: Mouse) -> None:
             expect(opened.locator("body")).to_contain_text(text)
     for app in "todo", "bench":
         with mouse.follow(app) as opened:
+            if app == "todo":  # An earlier link has made a list.
+                opened.get_by_test_id("continue").click()
             expect(opened.get_by_role("button", name="Open window 2")).to_be_visible()
     mouse.click(page.get_by_role("link", name="Documentation"))
     expect(page.get_by_text("make docs SITE=build/demo")).to_be_in_viewport()

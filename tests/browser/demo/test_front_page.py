@@ -55,26 +55,35 @@ def shows_end_of_log(panel: Locator, original: Locator) -> bool:
     return bool(rows) and rows == all_rows[-len(rows) :]
 
 
-@pytest.mark.both
-def test_each_suggestion_is_confirmed_once_it_has_happened(demo: Demo, server: Server) -> None:
-    demo.expect_confirmed()
-    demo.windows[1].add("milk")
-    for window in demo.windows:
-        window.expect_saved("milk")
-        expect(window.entry("milk").last).to_contain_text("✓")
-    demo.expect_confirmed(*SUGGESTIONS[:1])
-
+def take_and_delete_the_last_seat(demo: Demo) -> None:
     python = demo.page.get_by_role("region", name="Source of the command")
     demo.page.get_by_role("button", name="Show the Python").click()
     expect(python.locator("code:visible")).to_contain_text("def add(self, title: str")
     seat = demo.race()
-    demo.expect_confirmed(*SUGGESTIONS[:2])
-    loser = demo.refused_window().name
+    loser = demo.refused_window()
     for window in demo.windows:
-        expect(window.panel.locator("tr.refused")).to_have_text(re.compile(f"{loser}”✗ refused$"))
+        refusal = re.compile(f"{loser.name}”✗ refused$")
+        expect(window.panel.locator("tr.refused")).to_have_text(refusal)
+        window.expect_saved(seat)
     expect(python.locator("code:visible")).to_have_text(source_of("retitle"))
+    expect(loser.app.get_by_test_id("message")).to_contain_text("the last seat is no longer free")
+    expect(loser.app.get_by_role("button", name="Keep mine")).to_have_count(0)
+
+    loser.app.get_by_text(seat).hover()
+    loser.app.get_by_label(f"Delete: {seat}").click()
+    expect(python.locator("code:visible")).to_have_text(source_of("remove"))
+
+
+@pytest.mark.both
+def test_each_suggestion_is_confirmed_once_it_has_happened(demo: Demo, server: Server) -> None:
+    demo.expect_confirmed()
+    take_and_delete_the_last_seat(demo)
+    demo.expect_confirmed("Let a rule refuse")  # Neither the seat nor its deletion is an addition.
+    demo.windows[1].add("milk")
     for window in demo.windows:
-        window.expect_saved("milk", seat)
+        window.expect_saved("milk")
+        expect(window.entry("milk").last).to_contain_text("✓")
+    demo.expect_confirmed(*SUGGESTIONS[:2])
 
     leader, second, last = demo.leader_first()
     expect(leader.role).to_have_text("Leader")
@@ -85,16 +94,18 @@ def test_each_suggestion_is_confirmed_once_it_has_happened(demo: Demo, server: S
     expect(last.panel.locator(".term")).not_to_have_text(term)
 
     second.press("Close")
+    last.app.get_by_label("Completed: milk").click()
+    expect(last.app.locator(".todo-list li.pending label")).to_have_text("milk")
     expect(demo.summary).to_contain_text("No majority")
     demo.expect_confirmed(*SUGGESTIONS[:3])
     last.add("tea")
     demo.expect_confirmed(*SUGGESTIONS[:4])
-    expect(last.app.locator(".todo-list li.pending label")).to_have_text("tea")
+    expect(last.app.locator(".todo-list li.pending label")).to_have_text(["milk", "tea"])
 
     second.press("Reopen")
     demo.expect_confirmed(*SUGGESTIONS[:5])
-    second.expect_saved("milk", seat, "tea")
-    # It has replayed its log. A retry or another election can push the refusal out of both panels.
+    second.expect_saved("milk", "tea")
+    # It has replayed its log.
     wait_until(lambda: shows_end_of_log(second.panel, last.panel))
 
     leader.press("Reopen")
@@ -105,7 +116,7 @@ def test_each_suggestion_is_confirmed_once_it_has_happened(demo: Demo, server: S
     demo.expect_confirmed(*SUGGESTIONS)
     expect(demo.summary).to_contain_text("The server is down.")
     for window in demo.windows:
-        window.expect_saved("milk", seat, "tea", "rice")
+        window.expect_saved("milk", "tea", "rice")
 
     last.press("Close")
     last.press("Reopen")
@@ -139,6 +150,7 @@ def test_without_webrtc_the_server_relays_and_a_window_can_still_be_cut_off(
     leader.press("Reconnect")
     for window in demo.windows:
         window.expect_saved("tea", "milk")
+    demo.expect_confirmed("Add an item")  # No window was closed.
 
 
 def test_a_window_that_leaves_for_another_page_loses_its_role(demo: Demo) -> None:
@@ -189,7 +201,7 @@ def test_a_small_laptop_shows_each_new_item_in_all_windows(demo: Demo) -> None:
             for shown in range(max(1, number - 3), number + 1):
                 expect(window.app.get_by_text(f"item {shown}")).to_be_in_viewport(ratio=0.9)
     demo.page.get_by_role("button", name="Take the last seat").click()
-    expect(demo.refused_window().app.get_by_text("Not saved")).to_be_in_viewport(ratio=0.9)
+    expect(demo.refused_window().app.get_by_text("Refused:")).to_be_in_viewport(ratio=0.9)
     expect(demo.page.locator("#suggestions")).to_be_in_viewport(ratio=1)
     demo.page.get_by_role("button", name="Show the Python").click()
     demo.page.get_by_role("link", name="Licences").scroll_into_view_if_needed()

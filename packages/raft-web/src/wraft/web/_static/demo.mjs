@@ -8,9 +8,12 @@ const byId = (id) => document.getElementById(id);
 const isLocal = /(^|\.)localhost$/.test(location.hostname);
 const isBench = new URLSearchParams(location.search).has("bench") && Boolean(byId("run-bench"));
 
-const SEAT = "Last seat: free";
+const SEAT = "Last seat: free"; // hosts/parent_page.py recognizes a booking by it.
 // In milliseconds. A relay often connects before WebRTC does, which is not worth a mention.
 const RELAY_DELAY = 3000;
+
+const addsSeat = ({ text }) => text === `add “${SEAT}”`;
+const addsItem = (entry) => entry.command === "add" && !addsSeat(entry);
 
 // Derives the state of the cluster from its members' reports.
 function survey(windows) {
@@ -28,13 +31,14 @@ function survey(windows) {
     leader,
     term,
     absent: windows.filter(({ frame, isCutOff }) => !frame || isCutOff),
+    closed: windows.filter(({ frame }) => !frame),
     isFormed: running.some(({ report }) => report.voters === windows.length),
-    pending: running.filter(({ report }) => report.pending > 0),
     lastIndex: lastIndexOf(running),
     lastIndexWithServer: lastIndexOf(
       running.filter(({ report }) => report.introducer === "joined"),
     ),
     lastCommand: leader?.report.log.findLast((entry) => entry.command && entry.isCommitted),
+    lastAdded: leader?.report.log.findLast((entry) => addsItem(entry) && entry.isCommitted),
     usesRelay: present.some(({ report }) => report.isRelayed),
     isServerDown: running.length > 0 && running.every(({ report }) => report.introducer === "lost"),
   };
@@ -79,54 +83,54 @@ function summarize(cluster, windows, isBlocked) {
 }
 
 // Returns a check for each suggestion, by its id. A check is called with each survey, and returns
-// what has happened once it has. Visitors may follow the suggestions in any order.
+// what has happened once it has. Visitors may follow the suggestions in any order, and only the
+// action that a suggestion names confirms it.
 function newChecks() {
   let firstIndex, previous, waiting;
   let indexAtStop = 0;
-  const refusals = new Map(); // A window may still show those of an earlier visit.
+  // Another host may still serve an earlier version of the site, whose reports lack these lists.
+  const isAdding = ({ report }) => report.pendingCommands?.includes("add");
+  const hasAdded = (adder) =>
+    adder?.report && !isAdding(adder) && !adder.report.failedCommands?.includes("add");
   return {
-    add({ leader, lastIndex, lastCommand }) {
+    add({ leader, lastIndex, lastAdded }) {
       if (leader) firstIndex ??= lastIndex;
       return (
-        lastCommand?.index > firstIndex &&
-        `A majority stored it as entry ${lastCommand.index}, so it is committed.`
+        lastAdded?.index > firstIndex &&
+        !lastAdded.isRefused &&
+        `A majority stored it as entry ${lastAdded.index}, so it is committed.`
       );
     },
     refuse({ running }) {
-      const slower = running.find((rival) => rival.report.refused > refusals.get(rival));
-      for (const rival of running) refusals.set(rival, rival.report.refused);
+      const slower = running.find(({ report }) => report.hasLostSeat);
       return (
         slower && `${slower.name} came second in the log, so every window refused its command.`
       );
     },
-    elect({ leader, term, absent, isFormed }) {
+    elect({ leader, term, closed, isFormed }) {
       if (!leader || !isFormed) return false;
-      if (absent.includes(previous)) {
-        return `${previous.name} was ${previous.frame ? "cut off" : "closed"}, so ${leader.name} was elected for term ${term}.`;
+      if (closed.includes(previous)) {
+        return `${previous.name} was closed, so ${leader.name} was elected for term ${term}.`;
       }
       previous = leader;
       return false;
     },
-    wait({ absent, pending, isFormed }) {
-      if (!isFormed || absent.length < 2 || !pending.length) return false;
-      [waiting] = pending;
-      return `${waiting.name} had no majority, so your change had to wait.`;
+    wait({ running, closed, isFormed }) {
+      if (!isFormed || closed.length < 2) return false;
+      waiting = running.find(isAdding);
+      return waiting && `${waiting.name} had no majority, so your item had to wait.`;
     },
     reopen({ leader }) {
-      return (
-        leader &&
-        waiting?.report?.pending === 0 &&
-        "The majority came back, and committed your change."
-      );
+      return leader && hasAdded(waiting) && "The majority came back, and committed your item.";
     },
     // Windows lose the server immediately, but report it as down only after a failed retry.
-    serverless({ isServerDown, lastIndexWithServer, lastCommand }) {
+    serverless({ isServerDown, lastIndexWithServer, lastAdded }) {
       indexAtStop = Math.max(indexAtStop, lastIndexWithServer);
       return (
         isServerDown &&
         indexAtStop > 0 &&
-        lastCommand?.index > indexAtStop &&
-        `Entry ${lastCommand.index} was committed without any server.`
+        lastAdded?.index > indexAtStop &&
+        `Entry ${lastAdded.index} was committed without any server.`
       );
     },
   };
@@ -158,7 +162,7 @@ function race(windows) {
     });
   const start = survey(windows.all).lastIndex;
   const hasItem = ({ report }) =>
-    report?.log.some((entry) => entry.index > start && entry.command && entry.isCommitted);
+    report?.log.some((entry) => entry.index > start && addsSeat(entry) && entry.isCommitted);
   windows.addEventListener("change", function take() {
     if (rivals.every(({ report }) => report) && !rivals.every(hasItem)) return;
     windows.removeEventListener("change", take);

@@ -33,6 +33,9 @@ _SEARCHED_ENTRIES: Final = 32
 """How far back to look for the original of a retried command."""
 _MAX_DESCRIPTION: Final = 60  # characters
 _BLOCKED: Final = "WebRTC is blocked here, and the site has no keeper that could relay instead."
+_FREE_SEAT: Final = "Last seat: free"
+"""The title from which two of the demo's windows try to change an item (`_static/demo.mjs`)."""
+_SEAT_TAKEN: Final = "Refused: the last seat is no longer free."
 
 _decode_command: Final = MsgpackDecoder(object).decode
 
@@ -76,8 +79,9 @@ class Report(msgspec.Struct, frozen=True, rename="camel", kw_only=True):
     is_relayed: bool  # a keeper relays to some of them, because WebRTC has not connected
     commit_index: int
     log: list[LogRow]
-    pending: int  # this window's changes that are not committed yet
-    refused: int  # this window's refused changes that the app still shows
+    pending_commands: set[str]  # the names of this window's changes that are not committed yet
+    failed_commands: set[str]  # likewise, of those that were not saved and that the app still shows
+    has_lost_seat: bool  # the State has refused this window the demo's last seat
     headline: str  # the text of the app's element with `data-headline`
     introducer: str  # an `IntroducerState`
     error: str
@@ -92,6 +96,7 @@ class ParentPage:
         self._origin = ""
         self._instruction = Instruction()
         self._has_instruction = asyncio.Event()
+        self._has_lost_seat = False
 
     async def connect(self) -> Instruction:
         """Wait for the first instruction, and send reports from then on."""
@@ -116,7 +121,22 @@ class ParentPage:
                 presenter.room.internals.isolate(_ISOLATION if self._instruction.is_cut_off else 0)
         elif kind == "proposal" and document.settings.is_demo and presenter is not None:
             proposal = JsonDecoder(Proposal).decode(event.data.json)
-            getattr(presenter.room.do, proposal.command)(**proposal.arguments)
+            outcome = getattr(presenter.room.do, proposal.command)(**proposal.arguments)
+            outcome.add_done_callback(lambda _: self._concede_seat(presenter))
+
+    def _concede_seat(self, presenter: Presenter) -> None:
+        """Make a refused booking final.
+
+        The app would treat it as a typed text, and offer to overwrite the winner's with it.
+        """
+        room = presenter.room
+        for change in tuple(room.changes):
+            is_booking = getattr(change.command, "old", None) == _FREE_SEAT
+            if is_booking and isinstance(change.error, Refused):
+                self._has_lost_seat = True
+                room.discard(change)
+                room.show_refusal(_SEAT_TAKEN)
+                room.refresh()
 
     async def _report_changes(self) -> None:
         """Poll, because an observer of the log would slow down every write."""
@@ -127,7 +147,9 @@ class ParentPage:
             if (presenter := self._tab.presenter) is not None:
                 if self._instruction.is_cut_off:
                     presenter.room.internals.isolate(_ISOLATION)
-                report = _report_of(presenter)
+                if document.settings.is_demo:  # The window may have closed before the refusal.
+                    self._concede_seat(presenter)
+                report = _report_of(presenter, has_lost_seat=self._has_lost_seat)
                 if report != sent or clock() - sent_at >= _REPEAT_INTERVAL:
                     text = msgspec.json.encode(report).decode()
                     message = document.js_object(kind="report", json=text)
@@ -136,8 +158,9 @@ class ParentPage:
             await asyncio.sleep(_REPORT_INTERVAL)
 
 
-def _report_of(presenter: Presenter) -> Report:
+def _report_of(presenter: Presenter, *, has_lost_seat: bool) -> Report:
     room = presenter.room
+    changes = room.changes
     status = presenter.node.status()
     links = room.internals.links.values()
     entries = latest_entries(presenter.node.host, _SEARCHED_ENTRIES)
@@ -158,8 +181,9 @@ def _report_of(presenter: Presenter) -> Report:
         is_relayed=any(link.via_keeper and link.state == "connected" for link in links),
         commit_index=status.commit_index,
         log=log_rows(entries, status.commit_index),
-        pending=sum(change.error is None for change in room.changes),
-        refused=sum(isinstance(change.error, Refused) for change in room.changes),
+        pending_commands={type(change.command).__name__ for change in changes if not change.error},
+        failed_commands={type(change.command).__name__ for change in changes if change.error},
+        has_lost_seat=has_lost_seat,
         headline=str(headline.textContent) if headline else "",
         introducer=network.introducer_state(),
         error=error,
