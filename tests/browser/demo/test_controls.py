@@ -129,7 +129,6 @@ def follow_the_links(mouse: Mouse) -> None:
     texts = {
         "Raft in slow motion": "Watch Raft",
         "The booking app": "Who takes what?",
-        "A list to share with a phone": "todos",
         "Check the connection": "connect",
         "Licences": "with its licences",
         **dict.fromkeys(("TodoMVC", "Sindre Sorhus", "CC BY 4.0"), "Another site"),
@@ -137,11 +136,14 @@ def follow_the_links(mouse: Mouse) -> None:
     for label, text in texts.items():
         with mouse.follow(label) as opened:
             expect(opened.locator("body")).to_contain_text(text)
-    for app in "todo", "bench":
-        with mouse.follow(app) as opened:
-            if app == "todo":  # An earlier link has made a list.
-                opened.get_by_test_id("continue").click()
-            expect(opened.get_by_role("button", name="Open window 2")).to_be_visible()
+    with mouse.follow("A list to share with a phone") as opened:
+        expect(opened.locator("html")).to_have_attribute("data-raft", "running")
+        opened.wait_for_url(re.compile("#[0-9a-f]{32}"))
+    with mouse.follow("todo") as opened:
+        opened.get_by_test_id("continue").click()  # with that list
+        expect(opened.get_by_role("button", name="Open window 2")).to_be_visible()
+    with mouse.follow("bench") as opened:
+        expect(opened.get_by_role("button", name="Open window 2")).to_be_visible()
     mouse.click(page.get_by_role("link", name="Documentation"))
     expect(page.get_by_text("make docs SITE=build/demo")).to_be_in_viewport()
 
