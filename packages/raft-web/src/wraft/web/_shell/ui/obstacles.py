@@ -25,7 +25,8 @@ from wraft.web.app import Saving
 _REASONS: Final = {
     StorageFull.__name__: N_("The reason: this browser's storage for this site is full."),
     StorageFailed.__name__: N_(
-        "The reason: this browser's storage for this site is full or blocked, or was cleared."
+        "The reason: this browser's storage for this site is full or blocked, or was cleared. If "
+        "reloading does not help, delete old data of this site."
     ),
     StorageInUse.__name__: N_("The reason: another tab has taken over."),
     JournalDamaged.__name__: N_("The reason: this browser's copy is damaged."),
