@@ -246,6 +246,12 @@ async def test_a_stored_document_is_known_by_the_title_that_the_app_gives(window
     )
 
 
+async def test_a_title_from_just_before_the_user_leaves_is_stored(window: Browser) -> None:
+    window.page.window.document.title = "Buy milk"
+    window.runner.presenter.on_leave()
+    assert last_bookmark(window.area, "counter").title == "Buy milk"
+
+
 async def test_if_nobody_has_the_data_the_user_is_told_to_ask_the_sender() -> None:
     browser = Browser(target_size=3)
     task = await browser.run(bootstrap=False)

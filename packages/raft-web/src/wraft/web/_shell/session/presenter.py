@@ -172,6 +172,7 @@ class Presenter:
     def on_leave(self) -> None:
         """The user has left the page, perhaps to send its address. It may never be polled again."""
         self.rotation.is_address_private = False
+        self._keep_title()
         if self._opens_links and self.node.host.is_confirmed:
             status = self.node.status()
             self._deletions.check(status)
