@@ -239,12 +239,11 @@ def test_a_storage_that_its_callbacks_refer_to_is_closed_too(path: Path) -> None
 
     def collect() -> None:
         asyncio.run(forget())  # Python may collect it here already.
-        gc.collect()
+        while threads():  # The thread may hold the callback for a moment after passing it on.
+            gc.collect()
 
     with pytest.warns(ResourceWarning, match=r"unclosed journal .*member.db"):
         collect()
-    while threads():
-        pass
     assert asyncio.run(loaded(path)).records == [b"record"]
 
 
