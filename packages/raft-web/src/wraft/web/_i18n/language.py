@@ -114,7 +114,7 @@ def current() -> Language:
 
 def use(language: Language) -> None:
     """Set the language of this page. Call it before anything is drawn."""
-    global _current  # noqa: PLW0603
+    global _current  # noqa: PLW0603  (a page has one language)
     _current = language
 
 

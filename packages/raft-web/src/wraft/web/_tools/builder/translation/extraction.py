@@ -187,10 +187,10 @@ class _PageParser(HTMLParser):
         self._name = f"_static/{path.name}"
         self.feed(path.read_text(encoding="utf-8"))
 
-    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:  # noqa: ARG002
+    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:  # noqa: ARG002  (an override)
         self._is_marked = "data-i18n" in dict(attrs)
 
-    def handle_endtag(self, tag: str) -> None:  # noqa: ARG002
+    def handle_endtag(self, tag: str) -> None:  # noqa: ARG002  (an override)
         self._is_marked = False
 
     def handle_data(self, data: str) -> None:
