@@ -79,3 +79,11 @@ def test_stale_reads_are_detected() -> None:
     run = SimulatedRun(outstanding=20, reads=0.5, seconds=0.5)
     run.cluster.stale = BenchState()
     assert check(run.run().history.operations).result == NOT_LINEARIZABLE
+
+
+def test_a_run_that_starts_only_a_few_of_its_many_operations_is_checked() -> None:
+    run = SimulatedRun(outstanding=256, seconds=0.2)
+    run.cluster.cost = 0.05  # a starved page
+    load = run.run()
+    assert load.recorder.measured.writes.count > 0
+    assert check(load.history.operations).result == LINEARIZABLE

@@ -266,7 +266,7 @@ class Load:
         self.started = number = self.started + 1
         slot.number = number
         slot.intended = intended
-        if not number & self.history.mask:
+        if not (number - 1) & self.history.mask:
             slot.called = self.history.next_event()
         self.outstanding += 1
         try:
@@ -299,7 +299,7 @@ class Load:
             latency = now - slot.intended
             durations = recorder.read_seconds if slot.value is None else recorder.write_seconds
             durations.append(latency)
-            if not number & self.history.mask:
+            if not (number - 1) & self.history.mask:
                 self._record(number, slot, Outcome.DONE, answer)
         if failed or not self._chained:
             self._reuse(number, slot, now, failed=failed)

@@ -1,8 +1,9 @@
 """A sample of a run's operations, for the linearizability check.
 
 The sample is bounded and spread over the whole run. An operation is included if the lowest bits of
-its number, which also select its key, are 0. The history starts with all operations. Each time it
-fills up, it drops half of the keys, or half of the operations once only one key is left.
+its number, which also select its key, are those of operation 1, so even the shortest run has a
+sample. Each time the history fills up, it drops half of the keys, or half of the operations once
+only one key is left.
 """
 
 from __future__ import annotations
@@ -54,7 +55,7 @@ class History:
 
     def __init__(self, limit: int = MAX_OPERATIONS, *, mask: int = 0) -> None:
         self.mask = mask
-        """Record an operation if `number & mask == 0`. The mask only ever gains bits."""
+        """Record an operation if `(number - 1) & mask == 0`. The mask only ever gains bits."""
         self.operations: list[Operation] = []
         self._limit = limit
         self.next_event = count(1).__next__
@@ -62,11 +63,11 @@ class History:
 
     def add(self, operation: Operation) -> None:
         """Record an operation that has ended."""
-        if operation.number & self.mask:
+        if (operation.number - 1) & self.mask:
             return
         self.operations.append(operation)
         if len(self.operations) > self._limit:
             self.mask = mask = self.mask * 2 + 1
             self.operations = [
-                operation for operation in self.operations if not operation.number & mask
+                operation for operation in self.operations if not (operation.number - 1) & mask
             ]
