@@ -6,11 +6,12 @@ from random import Random
 import pytest
 
 from tests.headless.transport.conftest import MakeMember, connect
-from tests.headless.transport.members import Member, payload_of
+from tests.headless.transport.members import TIMEOUT, Member, payload_of
 from tests.unit.transport.common.leftovers import Leftovers
 from tests.waiting import eventually
 from wraft.introducer import Server
 from wraft.transport.webrtc import IceServer
+from wraft.transport.webrtc._native import corrections
 from wraft.transport.webrtc.native import NativeTransport
 
 ROUNDS = 12
@@ -62,6 +63,29 @@ async def test_stop_does_not_wait_for_packets_that_cannot_leave(make_member: Mak
         # A socket with unsent packets closes only when they have left.
         protocol.transport.close = lambda: None  # type: ignore[method-assign]
     await one.transport.stop()
+
+
+async def test_a_member_that_stops_says_bye_behind_a_full_congestion_window(
+    make_member: MakeMember, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(corrections, "_FLUSH_TIMEOUT", TIMEOUT)
+    one, two = await connect(make_member, 2)
+    await one.send_all(two, [60_000])
+    await one.transport.stop()
+    await eventually(lambda: two.lost, "the end of the connection")
+    assert two.lost == [(one.node_id, "bye")]
+
+
+async def test_stop_does_not_wait_for_a_peer_that_acknowledges_nothing(
+    make_member: MakeMember,
+) -> None:
+    one, two = await connect(make_member, 2)
+    one.filter_packets(two, lambda _packet: False)
+    await one.send_all(two, [60_000])
+    connection = one.connection(two)._connection
+    async with asyncio.timeout(TIMEOUT):
+        await one.transport.stop()
+    assert connection.connectionState == "closed"
 
 
 async def test_stop_waits_for_a_stun_server_that_does_not_answer(

@@ -286,6 +286,9 @@ _RECEIVE_BUFFER = 4 * 2**20
 """Bytes that the kernel buffers for each UDP socket, if its limit allows that. aiortc reads one
 packet in a turn of the event loop, and with the default a burst overflows."""
 
+_FLUSH_TIMEOUT = 0.5
+"""Seconds that queued data may wait for the congestion window before a connection is closed."""
+
 _CLOSE_TIMEOUT = 1.0
 """Seconds for an orderly close, which hangs while the network is down."""
 
@@ -317,6 +320,7 @@ async def close_connection(connection: RTCPeerConnection, sctp: RTCSctpTransport
     No upstream issue is known. Remove when aiortc's `close` releases all tasks and sockets in both
     cases, and does not hang while the network is down.
     """
+    await _flush(sctp)
     closing = asyncio.create_task(connection.close())
     _, pending = await asyncio.wait({closing}, timeout=_CLOSE_TIMEOUT)
     if pending:
@@ -332,6 +336,14 @@ async def close_connection(connection: RTCPeerConnection, sctp: RTCSctpTransport
         ice._query_consent_task.cancel()
         await asyncio.wait({ice._query_consent_task})
     await sctp.stop()  # again: the association may have started in the meantime
+
+
+async def _flush(sctp: RTCSctpTransport) -> None:
+    """Let queued data leave, because aiortc's abort would overtake it, and with it the bye."""
+    with suppress(TimeoutError):
+        async with asyncio.timeout(_FLUSH_TIMEOUT):
+            while sctp._outbound_queue and sctp.state == "connected":  # noqa: ASYNC110 - no event
+                await asyncio.sleep(0.01)
 
 
 def _abort_sockets(sctp: RTCSctpTransport) -> None:
