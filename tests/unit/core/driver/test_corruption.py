@@ -153,8 +153,10 @@ def test_a_repair_replaces_a_corrupt_snapshot_also_with_a_crash(crashes_early: b
     cluster = Cluster(asynchronous_storage=1.0)
     name = cluster.followers[0]
     cluster.ledger(name).stain = 7
+    raft = cluster.members[name].driver.raft
+    mark = raft.applied_index + 2  # It follows the write, and is the entry of the repair.
     cluster.write()
-    cluster.until(lambda: cluster.ledger(name).names)
+    cluster.until(lambda: raft.applied_index == mark)
     cluster.members[name].take_snapshot()
     cluster.until(lambda: cluster.check(name).corrupt_members)
     storage = cluster.members[name].storage
