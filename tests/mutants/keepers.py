@@ -121,8 +121,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "members whose replay differs confirm each other's state",
         "test_a_member_that_was_absent_does_not_overrule_the_recorded_state",
         "core/_driver/corruption.py",
-        "return  # It counts as absent, so that no tie is broken without it.",
-        "pass",
+        "return bool(self._health.replay_error or self._machine.evidence.suspect_since)",
+        "return False",
     ),
     # The context of a command
     Mutant(

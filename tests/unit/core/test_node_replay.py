@@ -300,7 +300,9 @@ Start = Callable[[str, type[Expenses]], Awaitable[None]]
 
 
 @asynccontextmanager
-async def written_without_cem() -> AsyncIterator[tuple[dict[str, Node[Any]], Start]]:
+async def written_without_cem(
+    original: type[Expenses],
+) -> AsyncIterator[tuple[dict[str, Node[Any]], Start]]:
     """Yield three members, of which one has missed all commands, and a way to restart them."""
     site, stacks = Site(), {name: AsyncExitStack() for name in ("ann", "ben", "cem")}
     nodes: dict[str, Node[Any]] = {}
@@ -311,7 +313,7 @@ async def written_without_cem() -> AsyncIterator[tuple[dict[str, Node[Any]], Sta
 
     async with stacks["ann"], stacks["ben"], stacks["cem"]:
         for name in stacks:
-            await start(name, Expenses)
+            await start(name, original)
         await asyncio.sleep(RECORDED)
         await stacks["cem"].aclose()
         await write(nodes["ann"])
@@ -322,17 +324,22 @@ async def written_without_cem() -> AsyncIterator[tuple[dict[str, Node[Any]], Sta
 
 @pytest.mark.slow
 @pytest.mark.parametrize("goes_back", ["ann ben cem", "cem ann ben", "ben ann"])
+@pytest.mark.parametrize(
+    "original, changed",
+    [(Expenses, Validating), (Unprotected, Shouting)],
+    ids=["marks have digests", "only the journal has one"],
+)
 async def test_a_member_that_was_absent_does_not_overrule_the_recorded_state(
-    goes_back: str,
+    goes_back: str, original: type[Expenses], changed: type[Expenses]
 ) -> None:
-    async with written_without_cem() as (nodes, start):
+    async with written_without_cem(original) as (nodes, start):
         for node in nodes.values():
             node.host.halt(Stopped("killed"))
         for name in nodes:
-            await start(name, Validating)
+            await start(name, changed)
         await asyncio.sleep(10 * RECORDED)
         for name in goes_back.split():
-            await start(name, Expenses)
+            await start(name, original)
             await asyncio.sleep(10 * RECORDED)
         await asyncio.sleep(100 * RECORDED)
         for node in nodes.values():
