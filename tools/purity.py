@@ -38,6 +38,7 @@ IMPURE = (
     "_concurrency.callbacks",
     "memory",
     "_release.authoring.folder",
+    "_release.authoring.clients",
     "_release.authoring.compatibility",
     "_release.authoring.examples",
     "_release.authoring.helpers",

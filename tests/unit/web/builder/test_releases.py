@@ -332,6 +332,44 @@ def test_a_doubtful_change_gets_a_warning(
     assert last.startswith("made release 2")
 
 
+RECEIPT = {
+    "import Context, command": "import Context, command, query",
+    "class Item": "class Receipt(Struct):\n    total: int = 0\n\nclass Item",
+}
+RESULT_OF_A_QUERY = {"# more": "# more\n    @query\n    def last(self) -> list[Receipt]: return []"}
+ARGUMENT = {"# more": "# more\n    @query\n    def last(self, like: Receipt) -> int: return 0"}
+RESULT_OF_A_COMMAND = {"-> None": "-> Receipt | None"}
+AS_BUY = {"def sell": "def buy", "# more": convert('data["type"] = "buy"')}
+
+
+@pytest.mark.parametrize(
+    "use, change, advice, remedy",
+    [
+        (RESULT_OF_A_QUERY, {}, "rename the query", {"def last": "def latest"}),
+        (RESULT_OF_A_QUERY, {"Receipt": "Bill"}, "rename the query", {"def last": "def latest"}),
+        (ARGUMENT, {}, "rename the query", {"def last": "def latest"}),
+        (RESULT_OF_A_COMMAND, {}, "Keep that field", {"amount": "total: int = 0\n    amount"}),
+        (RESULT_OF_A_COMMAND, AS_BUY, "Keep that field", {"amount": "total: int = 0\n    amount"}),
+    ],
+)
+def test_old_clients_cannot_lose_a_field_without_noticing(
+    project: Project,
+    use: dict[str, str],
+    change: dict[str, str],
+    advice: str,
+    remedy: dict[str, str],
+) -> None:
+    shutil.rmtree(project.releases)
+    project.edit(RECEIPT | use)
+    project.run()
+    project.edit({"total": "amount", **change})
+    refusal = project.refusal()
+    assert "Receipt.total" in refusal
+    assert advice in refusal
+    project.edit(remedy)
+    assert "made release 2" in project.run()
+
+
 def test_the_fields_are_checked_also_where_no_valid_value_can_be_made_up(tmp_path: Path) -> None:
     project = Project(tmp_path / "store")
     project.edit({"title: str": 'title: Annotated[str, Meta(pattern="^x-y$")]'})

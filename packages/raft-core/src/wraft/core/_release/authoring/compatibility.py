@@ -18,10 +18,8 @@ from wraft.core._commands import commands_of, queries_of, types_of_apply
 from wraft.core._protection.determinism.repetition import check_migrate
 from wraft.core._release.authoring import ReleaseError, Say
 from wraft.core._release.authoring.examples import (
-    encode_example,
     example_commands,
     example_states,
-    examples_of,
 )
 from wraft.core._release.authoring.losses import check_commands_survive, check_state_survives
 from wraft.core._release.authoring.steps import check_steps, converts_again
@@ -78,7 +76,6 @@ def check_migration(releases: Sequence[Loaded], release: Loaded, say: Say) -> No
         warn: Say = say if old.number == earlier[0].number else lambda _: None
         _check_commands(old, new, warn)
         check_commands_survive(old.state, old.number, new)
-        _warn_of_clients(old, kind, warn)
     if hasattr(kind, "migrate_command"):
         _check_current_commands(release)
     if not isinstance(new, SnapshotState):  # Its `restore` reads a format that only the app knows.
@@ -94,8 +91,8 @@ def _check_data(earlier: Sequence[Loaded], release: Loaded, say: Say) -> None:
             _check_determinism(kind, old.state, old.number)
         _check_states(old.state, old.number, StateDecoder(kind, number), say)
         check_state_survives(old.state, old.number, kind)
-    for previous in _latest(earlier, number):
-        for old in _latest(earlier, previous.number):
+    for previous in latest_before(earlier, number):
+        for old in latest_before(earlier, previous.number):
             _compare_routes(old, previous, release, say)
     for data, _ in example_states(new):  # as the next release will
         with suppress(SchemaMismatch):
@@ -131,7 +128,7 @@ def check_app_name(name: str, kind: type) -> None:
         )
 
 
-def _latest(releases: Sequence[Loaded], before: int) -> list[Loaded]:
+def latest_before(releases: Sequence[Loaded], before: int) -> list[Loaded]:
     """Return the release that precedes a number. Merged branches may each have one."""
     number = max((release.number for release in releases if release.number < before), default=0)
     return [release for release in releases if release.number == number]
@@ -361,26 +358,3 @@ def _converted(state: Any, data: bytes, number: int, say: Say) -> Any:
     if first is None:
         say(f"warning: `migrate_command` drops commands such as {given}")
     return first
-
-
-def _warn_of_clients(old: Loaded, kind: type, say: Say) -> None:
-    """Nothing converts queries and results, so old clients need them as they were."""
-    queries = queries_of(kind)
-    for name, query in queries_of(type(old.state)).items():
-        if name not in queries or not _fits(query.call_type, queries[name].call_type):
-            say(f"warning: clients of release {old.number} can no longer call the query `{name}`")
-    before = {**commands_of(type(old.state)), **queries_of(type(old.state))}
-    for name, method in {**commands_of(kind), **queries}.items():
-        if name in before and not _fits(method.result_type, before[name].result_type):
-            say(f"warning: clients of release {old.number} cannot read the result of `{name}`")
-
-
-def _fits(sent: Any, expected: Any) -> bool:
-    try:
-        for example in examples_of(inspect.type_info(sent)):
-            data, is_valid = encode_example(example, sent)
-            if is_valid:
-                msgpack.decode(data, type=expected)
-    except DecodeError:
-        return False
-    return True

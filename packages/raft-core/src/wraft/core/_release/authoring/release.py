@@ -13,7 +13,13 @@ from typing import Any, Literal
 from wraft.core._commands import check_class, state_problems
 from wraft.core._files.sources import RELEASES, sources_of
 from wraft.core._release.authoring import ReleaseError, Say
-from wraft.core._release.authoring.compatibility import Loaded, check_app_name, check_migration
+from wraft.core._release.authoring.clients import check_clients
+from wraft.core._release.authoring.compatibility import (
+    Loaded,
+    check_app_name,
+    check_migration,
+    latest_before,
+)
 from wraft.core._release.authoring.folder import (
     add_release,
     discard_releases,
@@ -82,6 +88,8 @@ def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> N
         files = releases.files(amends)
         _check_copy(kind, code, files)
         check_migration(earlier, Loaded(release.number, state), say)
+        for previous in latest_before(earlier, release.number):
+            check_clients(previous, state, say)
         add_release(folder / release_name(release), files)
         say(f"made release {release.number} of {title}: commit {folder}")
         if amends:
