@@ -10,7 +10,7 @@ import msgspec
 import pytest
 from msgspec import Struct
 
-from wraft.core import NEW_ID, Call, Context, Refused, command
+from wraft.core import NEW_ID, Call, CommandFailed, Context, Refused, command
 from wraft.core._state_machine.sessions import SessionCommands, encode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core.errors import InvalidState, UnsupportedVersion
@@ -177,6 +177,25 @@ class Bell(Struct):
     def ring_twice(self, context: Context) -> None:
         self.ring(context)
         context.call_at(context.now + 1, Bell.ring)
+
+
+class Alarm(Struct):
+    is_set: bool = True
+
+    @command
+    def clear(self) -> None:
+        self.is_set = False
+
+    @command
+    def clear_later(self, context: Context) -> None:
+        context.call_later(1, self.clear)
+
+
+def test_a_timer_for_a_bound_method_says_how_and_changes_nothing() -> None:
+    alarm = Replica(Alarm())
+    with pytest.raises(CommandFailed, match=r"To set a timer, use the class: Alarm\.method"):
+        alarm.propose(Alarm.clear_later())
+    assert alarm.state.is_set
 
 
 @pytest.mark.parametrize("sender", ["a member", ""])

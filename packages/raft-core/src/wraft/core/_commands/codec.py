@@ -112,7 +112,10 @@ class Codec:
             if isinstance(command, Call) and name in commands_of(self._kind):
                 where = unencodable_field(command, name)
                 raise _wrong_argument(where, error) from error
-            raise InvalidConfig(f"{name} is not a command of {state}: {error}") from error
+            message = f"{name} is not a command of {state}: {error}"
+            if for_timer and self._calls:
+                message += f". To set a timer, use the class: {state}.method, not self.method"
+            raise InvalidConfig(message) from error
         if type(decoded) not in self._flat_commands or decoded != command:
             self._check_arguments(command, decoded)
         return data
