@@ -162,6 +162,16 @@ def test_the_last_step_keeps_its_task_and_offers_the_next_lesson() -> None:
     assert window.url == "#lesson=split-vote"
 
 
+@pytest.mark.parametrize("step, label", [(7, "Back"), (6, "Step")])
+def test_a_paused_scene_between_two_steps_shows_the_text_of_neither(step: int, label: str) -> None:
+    window = Window(f"#lesson=old-term&step={step}")
+    window.press(label)
+    assert window.text("lesson-text").startswith("The scene is between steps 6 and 7.")
+    window.press("Continue")
+    window.play()
+    assert window.scene() == Window("#lesson=old-term&step=7").scene()
+
+
 def test_back_returns_through_every_step_of_a_lesson() -> None:
     window = Window("#lesson=old-term&step=8")
     steps = []

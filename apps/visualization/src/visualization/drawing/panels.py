@@ -24,6 +24,9 @@ _INTERRUPTED = (
     "You have changed the scene, so the lesson no longer describes it. Use Play or Step to see "
     "what follows."
 )
+_BETWEEN_STEPS = (
+    "The scene is between steps {0} and {1}. Continue to reach step {1}, or go back to step {0}."
+)
 _LOGS = (
     "Colours are terms. Filled entries are committed, as far as the member knows. M: who the "
     "members are. A dot: the empty entry of a new leader."
@@ -136,9 +139,13 @@ def _lesson(controls: Controls) -> h.Element:
         h.span(f"{step.number} of {len(course.steps)}", id="lesson-place"),
         class_="bar",
     )
-    text = f"{_INTERRUPTED if player.interrupted else step.text} {step.moment.task}".rstrip()
-    title = course.lesson.title
-    return _panel("lesson", title, h.p(text, id="lesson-text"), bar, aria_live="polite")
+    has_moved_on = player.history.count > step.count and not (player.interrupted or player.finished)
+    if has_moved_on and not controls.playing:
+        text = _BETWEEN_STEPS.format(step.number, step.number + 1)
+    else:
+        text = f"{_INTERRUPTED if player.interrupted else step.text} {step.moment.task}".rstrip()
+    paragraph = h.p(text, id="lesson-text", class_="past" if has_moved_on else None)
+    return _panel("lesson", course.lesson.title, paragraph, bar, aria_live="polite")
 
 
 def _member(controls: Controls) -> h.Element:
