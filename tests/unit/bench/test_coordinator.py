@@ -208,18 +208,22 @@ def test_a_stopped_run_says_so_and_keeps_the_earlier_scores_as_such(
     assert cluster.a.outcomes[-1].standard.abandoned == "it was stopped"
 
 
-def test_a_run_whose_window_is_cut_off_is_abandoned_and_explained_later(cluster: Cluster) -> None:
+@pytest.mark.parametrize("peers, reason", [((), "was isolated"), (("b", "c"), "got no answers")])
+def test_a_run_whose_window_is_cut_off_is_abandoned_and_explained_later(
+    cluster: Cluster, peers: tuple[str, ...], reason: str
+) -> None:
     cluster.complete_a_run()
     cluster.a.start_standard()
     cluster.wait(2)
     cluster.a.is_offline = True
+    cluster.a.emit(ConnectionsChanged(peers))
     cluster.wait(LEASE)
     assert cluster.b.state.run is None
     assert "abandoned: its window was closed or disconnected." in cluster.text
     assert cluster.text.count("From an earlier run.") == 2
     cluster.a.is_offline = False
     cluster.wait(5)
-    assert "abandoned: the cluster stopped answering." in cluster.text
+    assert f"abandoned: its window {reason}." in cluster.text
 
 
 def test_scores_of_the_first_release_are_from_an_earlier_run(cluster: Cluster) -> None:

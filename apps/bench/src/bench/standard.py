@@ -20,7 +20,8 @@ def failure(half: Result) -> str:
     if half.ended != "time":
         return "it was stopped" if half.ended == "stopped" else half.ended
     if half.unknown or not half.writes.acknowledged:
-        return "the cluster stopped answering"
+        is_isolated = "isolation" in half.disturbances
+        return "its window was isolated" if is_isolated else "its window got no answers"
     return ""
 
 
