@@ -187,6 +187,14 @@ async def test_the_copy_of_an_earlier_version_moves_into_the_redo_log() -> None:
         assert (len(room.changes), room.ownership.secret) == (4, SECRET)
 
 
+async def test_the_copy_of_an_earlier_version_does_not_replace_newer_items() -> None:
+    store = store_of("owner")
+    newer = store.item_key("raft-web-queue/{app}/{name}/99")
+    store.area.plain.setItem(newer, "made after the copy")
+    await store.recover()
+    assert store.area.getItem(newer) == "made after the copy"
+
+
 async def test_a_redo_log_restores_what_a_killed_browser_has_lost() -> None:
     store = store_of("killed")
     await store.recover()

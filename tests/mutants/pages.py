@@ -273,10 +273,17 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "a backup of local storage overwrites newer items",
-        "test_a_flush_restores_only_what_a_killed_browser_has_lost",
+        "test_the_copy_of_an_earlier_version_does_not_replace_newer_items",
         "web/_shell/storage/cluster_store.py",
         "float) < flushed",
         "float) <= time.time()",
+    ),
+    Mutant(
+        "the redo log overwrites newer items",
+        "test_a_flush_restores_only_what_a_killed_browser_has_lost",
+        "web/_shell/storage/durable_area.py",
+        "if entry.stamp > reached]",
+        "if entry.stamp]",
     ),
     Mutant(
         "a change that moves to local storage also stays in the tab",

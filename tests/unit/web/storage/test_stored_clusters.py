@@ -82,6 +82,9 @@ async def test_a_flush_restores_only_what_a_killed_browser_has_lost(storages: Br
     await asyncio.sleep(3600)
     await store.recover()
     assert store.find_bookmark() == Bookmark(KEY, 2.0)
+    store.save_bookmark(used=3.0)  # The log does not have this yet.
+    await store.recover()
+    assert store.find_bookmark() == Bookmark(KEY, 3.0)
 
 
 async def test_clusters_are_sorted_by_last_use_and_those_without_a_bookmark_are_last(
