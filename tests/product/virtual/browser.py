@@ -30,6 +30,8 @@ from wraft.web._i18n import cldr
 _LOAD_TIME = 0.3  # seconds
 _FOOT = ("messages", "old-version", "bar")
 _READ_ATTRIBUTES = ("alt", "aria-label", "placeholder", "title")
+_DISK_QUOTA = 2**30  # bytes
+"""Only the step that fills the disk may exhaust it, because that fault ends."""
 
 
 def _ignore(*_: object, **_options: object) -> None: ...
@@ -247,7 +249,7 @@ class VirtualDevice(Machine):
         self.cached: Version | None = None
         """What the service worker serves."""
         self.pages: list[_Page] = []
-        self.area, self.databases = _LazyArea(), FakeIndexedDb()
+        self.area, self.databases = _LazyArea(), FakeIndexedDb(_DISK_QUOTA)
         self._shown = Element("html")
         self._locks: dict[str, tuple[Process, MemberLock]] = {}
 
@@ -378,7 +380,7 @@ class VirtualDevice(Machine):
 
     async def set_storage_full(self, *, full: bool) -> None:
         self.area.quota = self.area.used if full else localstorage.QUOTA
-        self.databases.quota = self.databases.used if full else FakeIndexedDb().quota
+        self.databases.quota = self.databases.used if full else _DISK_QUOTA
 
     async def set_clock_error(self, seconds: float) -> None:
         self.clock_error = seconds
