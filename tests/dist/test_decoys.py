@@ -115,8 +115,8 @@ def test_a_new_app_installs_no_decoy(install: Install, index: Index, tmp_path: P
     python = install("wraft[webrtc]").folder / "bin/python"
     run(sys.executable, "-m", "wraft", "web", "new", "shopping", cwd=tmp_path)
     app = tmp_path / "shopping"
-    pip = (sys.executable, "-m", "pip", "--python", python)
-    run(*with_decoys(index), *pip, "install", "-e", ".", cwd=app)
+    run(python, "-m", "ensurepip", cwd=tmp_path)  # Ours may be too old for this Python.
+    run(*with_decoys(index), python, "-m", "pip", "install", "-e", ".", cwd=app)
     run(python, "-c", "from shopping.state import Items", cwd=tmp_path)
     run(*with_decoys(index), UV, "run", "--python", sys.executable, "python", "-V", cwd=app)
     assert index.asked
