@@ -5,9 +5,9 @@ from tests.mutants.planting import Mutant
 _BUGS = {
     "nothing saved is lost": ("web/_shell/ui/menu.py", "if self._keep_copy() and", "if"),
     "nothing typed vanishes": (
-        "web/_shell/storage/pending_changes.py",
-        "return found.items()",
-        "return ()",
+        "core/_driver/durable_queue.py",
+        "in sorted(self._storage.items()):",
+        "in ():",
     ),
     "private": ("web/_shell/ui/overview.py", "kind_of_file(text),", "Kind.KEPT,"),
     "a copy is complete": (
