@@ -14,6 +14,7 @@ from tests.product.oracle import (
     check_who_is_who,
     claims_server,
     name_on,
+    refused_items,
     rows_of,
     saved_facts,
 )
@@ -668,13 +669,21 @@ class Person:
         elif "eload" in page.text_of("problem") or page.find("undone-change"):
             await self.device.reload()
         elif page.find(".retry"):
-            await self._answer(page, page.all(".retry")[0])
+            await self._answer_refusal(page)
         elif page.find("old-version") and page.text_of("saving").startswith("Saved"):
             await self.press("add-old-version", "confirm")
         elif page.find("show-request"):
             await self._seek_consent(page)
         elif page.find("answer-request") and not await self._is_anybody_asking():
             await self.press("answer-request", "decline-request")
+
+    async def _answer_refusal(self, page: Element) -> None:
+        """Try again, unless the app's own rule forbids the change."""
+        for note in page.all(".note"):
+            if self.story.keeps_strict_library and refused_items(note):
+                await self.click(pick(note.all(".discard"), 0))
+                return
+        await self._answer(page, page.all(".retry")[0])
 
     async def _is_anybody_asking(self) -> bool:
         pages = [await person.look() for person in self.story.people.values()]

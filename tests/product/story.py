@@ -358,6 +358,11 @@ class Story:
         return claims_server(page) and not (person.is_misinformed or self._has_server_lied)
 
     @property
+    def keeps_strict_library(self) -> bool:
+        """Whether the corrected site will still refuse what the upgraded library refuses."""
+        return self._released == UPGRADED
+
+    @property
     def is_calm(self) -> bool:
         """Whether the pages have had time to notice everything that has gone wrong."""
         return self._time > self._last_fault + _DETECTION_TIME and all(
