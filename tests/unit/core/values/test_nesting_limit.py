@@ -93,7 +93,11 @@ def test_the_command_that_passes_the_limit_is_refused(others: int) -> None:
     propose(machine, Forum.fill(1))
 
 
-@pytest.mark.parametrize("call", [Forum.reply(MOST + 1), Forum.reply(5000), Forum.close_cycle()])
+@pytest.mark.parametrize(
+    "call",
+    [Forum.reply(MOST + 1), Forum.reply(1000), Forum.reply(5000), Forum.close_cycle()],
+    ids=["just", "far", "bottomless", "cycle"],  # Pyodide cannot free a bottomless value.
+)
 def test_one_command_can_pass_it(call: Any) -> None:
     machine = forum()
     with pytest.raises(Refused):
