@@ -37,8 +37,10 @@ def run_pytest(directory: Path, *options: str, **files: str) -> tuple[dict[str, 
     (directory / "pytest.ini").write_text(CONFIGURATION)
     for name, text in files.items():
         (directory / f"{name}.py").write_text(text)
+    # By default, pytest ends by deleting the folders of earlier runs, which can take minutes.
+    temporary = f"--basetemp={directory / '.tmp'}"
     process = subprocess.run(
-        [sys.executable, "-m", "pytest", "-q", *UNUSED_PLUGINS, *options],
+        [sys.executable, "-m", "pytest", "-q", temporary, *UNUSED_PLUGINS, *options],
         check=False,
         capture_output=True,
         text=True,
