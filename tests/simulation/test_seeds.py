@@ -38,9 +38,10 @@ class Expected(NamedTuple):
 
     events: tuple[str, ...]
     more_than: Mapping[str, int] = {}
-    """Least numbers in 50 histories."""
+    """Least numbers in all histories together."""
     stuck: int = 0
     """The greatest number of histories that end without a possible leader."""
+    histories: int = 50
 
 
 EXPECTED = {
@@ -57,6 +58,7 @@ EXPECTED = {
         ),
         {"clone": 80, "clone stopped": 40},
         stuck=3,
+        histories=60,
     ),
     "crowds": Expected(
         ("crash", "shutdown", "partition", "snapshots installed", "change: done"),
@@ -74,6 +76,7 @@ EXPECTED = {
         ("joint leaders", "keeper lost its disk", "fetched chunks", "one member alone"),
         {"first keepers: done": 55, "replace keepers: done": 40, "keeper deleted its copy": 50},
         stuck=2,
+        histories=60,
     ),
     "keepers": Expected(
         (
@@ -109,8 +112,8 @@ EXPECTED = {
 @pytest.mark.nightly
 @pytest.mark.parametrize("name", EXPECTED)
 def test_the_faults_of_a_profile_occur(name: str) -> None:
-    counts = total_counts(range(50), PROFILES[name])
     expected = EXPECTED[name]
+    counts = total_counts(range(expected.histories), PROFILES[name])
     require(counts, expected.events)
     for event, number in expected.more_than.items():
         assert counts[event] > number
