@@ -56,6 +56,8 @@ def test_windows_without_a_direct_path_continue_when_others_freeze_and_crash(
 @pytest.mark.nightly
 def test_invite_changes_the_kind_of_a_new_list(make_world: MakeWorld) -> None:
     world = make_world(default_kind=True)
+    world.keepers[0].process.kill()
+    world.keepers[0].start("--keep-days", "365")
     ann, bob, *_ = world.phones
     ann.open("#new-kept")
     ann.page.set_viewport_size({"width": 375, "height": 667})

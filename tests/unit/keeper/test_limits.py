@@ -2,8 +2,10 @@
 
 import asyncio
 import shutil
+import sqlite3
 import threading
 import time
+from contextlib import closing
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -326,6 +328,18 @@ async def test_copies_that_nobody_uses_are_deleted(
         for room in 0, 1:
             async with KeeperClient(server.port, room) as ann:
                 assert ((await ann.ask(ann.hello())).keeper_id is None) == bool(room)
+
+
+async def test_by_default_a_copy_outlasts_ten_years_without_a_visit(tmp_path: Path) -> None:
+    async with keeper(tmp_path) as server, KeeperClient(server.port) as ann:
+        await ann.enter()
+    with closing(sqlite3.connect(tmp_path / "keeper.sqlite3")) as database, database:
+        database.executemany("INSERT INTO keeper_days VALUES (?)", zip(range(3650)))
+    async with keeper(tmp_path) as server:  # Each start begins with a sweep.
+        async with KeeperClient(server.port, 1) as bob:
+            await bob.enter()
+        async with KeeperClient(server.port) as ann:
+            assert (await ann.ask(ann.hello())).keeper_id is not None
 
 
 @pytest.mark.parametrize("days", [(20_000, 30_000, 20_000), (20_000, 0, 20_001)])

@@ -25,7 +25,7 @@ pytestmark = pytest.mark.real_clock
 async def test_a_copy_outlasts_its_members_and_the_server(tmp_path: Path) -> None:
     assert KEEPER_PATH == frames.PATH
     async with keeper(tmp_path) as server, KeeperClient(server.port) as ann:
-        assert await ann.ask(ann.hello()) == Copy(None, 0, 16_000_000, 365)
+        assert await ann.ask(ann.hello()) == Copy(None, 0, 16_000_000, 0)
         created = await ann.ask(Create())
         assert await ann.ask(Create()) == created
         await ann.append(b"milk", b"eggs")

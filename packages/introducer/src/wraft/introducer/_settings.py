@@ -25,7 +25,7 @@ class KeeperSettings(Struct, frozen=True, kw_only=True):
     total_bytes: int = 10_000_000_000
     address_copies: int = 200
     address_percent: int = 5
-    days: int = 365
+    days: int = 0
     room_viewers: int = 1000
 
 
