@@ -93,7 +93,7 @@ class Upgrades(Versions):
                 file.write_text(file.read_text().replace(old, new))
         version = str(FIRST if number >= AMENDED else number)
         code = LIBRARY.format("+" if number == STRICTER else "")
-        make_wheel(app / "wheels", "labels", version, "anyio", "typing-extensions", code=code)
+        make_wheel(app / "wheels", "labels", version, "idna", "typing-extensions", code=code)
         project = PROJECT.replace('"msgspec"', f'"msgspec", "labels=={version}"')
         (app / "pyproject.toml").write_text(f'{project}\n[tool.uv]\nfind-links = ["wheels"]\n')
         facts = (

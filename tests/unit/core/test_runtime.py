@@ -10,7 +10,15 @@ import pytest
 from wraft.core._release import runtime_of
 from wraft.core._release.fingerprint import Code
 
-REQUIREMENTS = ("needed>=1", 'optional; extra == "fast"', "checker ; extra == 'dev'")
+REQUIREMENTS = (
+    "needed>=1",
+    'optional; extra == "fast"',
+    'colours; extra == "all"',
+    "checker ; extra == 'dev'",
+    'flake8 >= 7 ; extra == "all"',  # as in idna, which anyio and requests require
+)
+MATTERS = dict.fromkeys(("fees", "needed", "optional", "colours"), True)
+MATTERS |= dict.fromkeys(("checker", "flake8", "other"), False)
 
 
 class Releases(SimpleNamespace):
@@ -40,12 +48,9 @@ def install(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "upgraded, matters",
-    [("fees", True), ("needed", True), ("optional", True), ("checker", False), ("other", False)],
-)
+@pytest.mark.parametrize("upgraded, matters", MATTERS.items())
 def test_only_the_packages_that_the_code_can_use_matter(install, upgraded, matters):
-    for name in "fees", "needed", "optional", "checker", "other":
+    for name in MATTERS:
         install(name, 1, REQUIREMENTS if name == "fees" else ())
     before = runtime("from fees import RATE")
     install(upgraded, 2, REQUIREMENTS if upgraded == "fees" else ())

@@ -26,8 +26,13 @@ from wraft.core._types import Release
 _OURS: Final = re.compile(r"msgspec|wraft([-_].*)?")
 """Every upgrade of WRaft keeps the meaning of logs."""
 
-_FOR_DEVELOPERS: Final = re.compile(r"extra *== *.(bench|ci\b|cov|dev|doc|lint|test|typing|types)")
-"""Extras that a library does not use when it runs, and that would relate it to everything."""
+_FOR_DEVELOPERS: Final = re.compile(
+    r"extra *== *.(bench|ci\b|cov|dev|doc|lint|rtd|test|typing|types)"
+    r"|^(coverage|flake8|hypothesis|mypy|pytest|ruff|sphinx)(?![\w.-]).*extra *==",
+    re.IGNORECASE,
+)
+"""Extras that a library does not use when it runs, and that would relate it to everything. Some
+libraries list such tools under a general name, such as `all`."""
 
 _STABLE: Final = frozenset(
     {"__future__", "abc", "bisect", "collections", "contextlib", "copy", "dataclasses", "enum"}
