@@ -27,13 +27,17 @@ CHANGES = 5
 PAUSE = 200  # milliseconds after each operation, as a person makes
 
 UNTIL = """window.until = async (holds, since) => {
-  do await new Promise(requestAnimationFrame); while (!holds());
+  const deadline = performance.now() + 120_000;
+  do {
+    await new Promise(requestAnimationFrame);
+    if (performance.now() > deadline) throw new Error(`still false after two minutes: ${holds}`);
+  } while (!holds());
   await new Promise((painted) => setTimeout(painted));
   return performance.now() - since;
 }"""
 OPEN = "until(() => document.querySelector('[data-raft=running] .todo-list li'), 0)"
 # These search only the end of the list, because a search of all rows would count as its cost.
-SCROLL = "document.querySelector('.main').nextSibling.scrollIntoView()"
+SCROLL = "document.querySelector('.footer').scrollIntoView()"
 ADD = """(since) => {
   const [list, field] = [".todo-list", ".new-todo"].map((name) => document.querySelector(name));
   const last = () => list.lastChild.lastChild.closest("li");
@@ -49,9 +53,9 @@ DELETE = """() => {
   return until(() => !row.isConnected, 0);
 }"""
 SHOW_ALL = """() => {
-  const [button, since] = [document.querySelector(".earlier button"), performance.now()];
-  button.click();
-  return until(() => button.textContent.startsWith("Hide"), since);
+  const [button, since] = [() => document.querySelector(".earlier button"), performance.now()];
+  button().click();
+  return until(() => button().textContent.startsWith("Hide"), since);
 }"""
 
 
