@@ -3,8 +3,6 @@
 Systems are compared only if they store data equally safely. Each round runs every load on each of
 them, one after the other, so that other work of the machine affects all. All processes run all the
 time; without a load they only send heartbeats.
-
-The defaults measure what the documentation publishes.
 """
 
 import argparse
