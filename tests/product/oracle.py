@@ -18,6 +18,7 @@ from typing import NamedTuple
 from tests.product.world import Element
 
 _BOT = "bot"
+_NO_ROOM = r"not saved: there is no room for more\. [^.]*\. It contained “(item\d+)”"
 _UNDECIDED = "Connecting…", "Saving…"
 _STORING_TIME = 0.25
 """Seconds within which a pending change must be on disk."""
@@ -316,6 +317,10 @@ class Oracle:
             fact = self._facts.get(f"{item}: {person}")
             if fact is not None and not fact.was_saved:
                 fact.is_withdrawn = True
+        # A full server's refusal gives the text back to its author, who may enter it again.
+        for item in re.findall(_NO_ROOM, page.text_of("message")):
+            if (fact := self._facts[item]).author == person and not fact.was_saved:
+                self.on_removed(item)
         for item in refused_items(page):
             if not self._facts[item].was_saved:
                 self.on_removed(item)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from playwright.sync_api import expect
 
+from tests.browser.cluster.booking import add
 from tests.browser.cluster.keepers import MakeWorld
 
 
@@ -26,3 +27,22 @@ def test_deleting_makes_room_for_a_refused_item(make_world: MakeWorld) -> None:
     expect(ann.by_id("keeper-space")).to_be_hidden()
     bob.page.get_by_role("button", name="Try again").click()
     ann.expect_titles(*titles[1:])
+
+
+def test_a_slot_that_a_full_server_refuses_returns_to_its_field(make_world: MakeWorld) -> None:
+    world = make_world(app="booking")
+    ann, keeper = world.open(world.phones[0]), world.keepers[0]
+    add(ann, "Aisle seat")
+    expect(ann.by_id("saving")).to_contain_text("You can close this page.")
+    keeper.process.kill()
+    keeper.start("--keep-total-bytes", "1")
+    expect(ann.by_id("keeper-space")).to_contain_text("This plan is full.")
+    add(ann, "Window seat")
+    expect(ann.by_id("message")).to_contain_text("It contained “Window seat”.")
+    expect(field := ann.page.get_by_label("New slot")).to_have_value("Window seat")
+    keeper.process.kill()
+    keeper.start()
+    expect(ann.by_id("keeper-space")).to_be_hidden()
+    field.press("Enter")
+    bob = world.open(world.phones[1])
+    expect(bob.page.get_by_role("button", name="Take: Window seat")).to_be_visible()
