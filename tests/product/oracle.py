@@ -288,10 +288,12 @@ class Oracle:
                 fact.is_described |= not page.text_of("saving").startswith(_UNDECIDED)
             if copies > fact.claimed_copies:
                 fact.claimed_copies, fact.destroyed_copies = copies, 0
-            fact.was_saved = True
             if not is_borrowed:
-                fact.holders.setdefault(person, time.monotonic())
+                # Saving moves a pending change into the journal, so that copy is new.
+                if not fact.was_saved or person not in fact.holders:
+                    fact.holders[person] = time.monotonic()
                 fact.witnesses.add(person)
+            fact.was_saved = True
         self._read_notices(person, page)
 
     def on_server_claim(self, page: Element) -> None:
