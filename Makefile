@@ -284,7 +284,7 @@ clean: ## remove build, node_modules and .venv
 # Each step leaves a stamp file, and runs again only when its prerequisites change.
 
 .PHONY: site-tools python npm chromium browser relays hosts servers
-# Only what building and serving a site needs. Debian packages come first, because apt cannot run twice.
+# Only what building and serving a site needs.
 site-tools: .venv/made
 	@tools/prepare.sh npm
 	@$(MAKE) --silent --jobs 2 .venv/packages-installed node_modules/.demo-installed

@@ -151,7 +151,7 @@ class Member:
         self._network.at(self._network.now + _DELAY, partial(receiver.receive, self, payload))
         return True
 
-    def receive(self, sender: "Member", payload: bytes) -> None:
+    def receive(self, sender: Member, payload: bytes) -> None:
         """Take a message, if the link still exists."""
         if sender.node_id in self.peers:
             self.messages += 1

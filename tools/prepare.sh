@@ -2,7 +2,7 @@
 # Installs programs that the make targets need, or prints how to install them.
 #
 #   tools/prepare.sh venv       creates .venv, an empty virtual environment
-#   tools/prepare.sh npm        npm
+#   tools/prepare.sh npm        checks Node.js and npm
 #   tools/prepare.sh chromium   Chromium, for `make test`
 #   tools/prepare.sh browser    Chromium, on Linux also Xvfb; Firefox and WebKit if possible
 #   tools/prepare.sh relays     an MQTT broker (Mosquitto) and a TURN server (coturn) for tests
@@ -46,12 +46,12 @@ install_debian() {
 }
 
 new_enough() {
-    have "$1" && "$1" -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null
+    have "$1" && "$1" -c 'import sys; sys.exit(sys.version_info < (3, 14))' 2>/dev/null
 }
 
 find_python() {
     local candidate
-    for candidate in ${PYTHON:-} python3 python3.14 python3.13 python3.12 python3.11; do
+    for candidate in ${PYTHON:-} python3.15 python3 python3.14; do
         if new_enough "$candidate"; then
             printf '%s\n' "$candidate"
             return
@@ -62,8 +62,8 @@ find_python() {
 
 venv() {
     local python version
-    python=$(find_python) || give_up "Python 3.11 or newer is needed and was not found." \
-        "Install it (Debian 12 and newer: apt-get install python3 python3-venv), or give its path: make PYTHON=/path/to/python3"
+    python=$(find_python) || give_up "Python 3.14 or newer is needed and was not found." \
+        "Install it, for example with \`uv python install 3.15\`, or give its path: make PYTHON=/path/to/python3"
     version=$("$python" -c 'import sys; print("%d.%d" % sys.version_info[:2])')
     if ! "$python" -c 'import ensurepip, venv' 2>/dev/null; then
         # In Debian these two modules are in a separate package.
@@ -76,8 +76,8 @@ venv() {
 }
 
 npm_program() {
-    have npm || install_debian npm ||
-        give_up "npm is needed and was not found." "Install Node.js 18 or newer (Debian: sudo apt-get install npm)."
+    have npm && node -e 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)' 2>/dev/null ||
+        give_up "Node.js 26 or newer is needed, with npm, and was not found." "Install it from https://nodejs.org/en/download"
 }
 
 playwright_has_chromium() {

@@ -17,7 +17,6 @@ PURE = frozenset(
     | {"dataclasses", "enum", "functools", "hashlib", "heapq", "inspect", "itertools", "math"}
     | {"operator", "random", "re", "string", "struct", "types", "typing", "weakref", "zlib"}
     | {"contextlib", "contextvars", "decimal", "reprlib"}
-    | {"typing_extensions"}  # for type checkers, which treat it as standard library
 )
 """Modules of the standard library for pure modules. Of `random` they may use only `Random`."""
 

@@ -13,12 +13,12 @@ jobs:
     timeout-minutes: 180
     runs-on: ubuntu-latest
     container:
-      image: debian:12
+      image: python:3.15-bookworm
       options: --privileged --init # Tests create network namespaces and mount small disks.
     env:
       HOME: /root # Firefox refuses the one that belongs to another user.
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make npm python3-venv systemd
+      - run: apt-get update && apt-get install -y --no-install-recommends systemd
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           fetch-depth: 0 # The upgrade tests run an earlier commit.

@@ -15,9 +15,8 @@ jobs:
       fail-fast: false
       matrix:
         target: [test, test-integration]
-        image: ["debian:12"] # Python 3.11
+        image: ["python:3.15-bookworm"]
         include:
-          - { target: test, image: "debian:13" } # Python 3.13
           - { target: test, image: "python:3.14-trixie" }
     timeout-minutes: 60
     runs-on: ubuntu-latest
@@ -27,7 +26,7 @@ jobs:
     env:
       HOME: /root # Firefox refuses the one that belongs to another user.
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make npm python3-venv systemd
+      - run: apt-get update && apt-get install -y --no-install-recommends systemd
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
       - uses: ./.github/actions/make
         with:
@@ -57,7 +56,7 @@ jobs:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
       - uses: actions/setup-python@ece7cb06caefa5fff74198d8649806c4678c61a1 # v6.3.0
         with:
-          python-version: "3.13"
+          python-version: "3.15"
       - run: python -m pip install --require-hashes --no-deps -r requirements/dev.txt
       - run: printf -- '-e ./%s\n' packages/*/ apps/*/ | uv pip install --system --no-deps --no-build-isolation -r -
         shell: bash

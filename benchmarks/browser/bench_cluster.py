@@ -126,7 +126,7 @@ class BenchCluster:
         """How many measurements were repeated because the leader had changed."""
 
     @classmethod
-    async def form(cls, pages: list[Page], served: Served, setup: Setup) -> "BenchCluster":
+    async def form(cls, pages: list[Page], served: Served, setup: Setup) -> BenchCluster:
         """Start a cluster in the first window, and let the others join it."""
         cluster, addresses = cls(pages, []), served.bench[setup]
         for page in pages:

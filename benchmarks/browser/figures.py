@@ -30,7 +30,7 @@ class ProcessorTime(Struct, frozen=True):
         """The sum."""
         return self.pages + self.network + self.storage + self.rest
 
-    def __sub__(self, other: "ProcessorTime") -> "ProcessorTime":
+    def __sub__(self, other: ProcessorTime) -> ProcessorTime:
         return ProcessorTime(*(a - b for a, b in zip(astuple(self), astuple(other), strict=True)))
 
 

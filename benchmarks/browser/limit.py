@@ -36,7 +36,7 @@ class Limit:
         self._pages = pages
 
     @classmethod
-    async def open(cls, pages: list[Page], addresses: tuple[str, ...]) -> "Limit":
+    async def open(cls, pages: list[Page], addresses: tuple[str, ...]) -> Limit:
         """Open the pages and connect them. Their offers and answers pass through this process."""
         for page, address in zip(pages, addresses, strict=True):
             await page.goto(address)

@@ -16,7 +16,7 @@ class ProcessorMeter:
         self._sessions = sessions
 
     @classmethod
-    async def connect(cls, contexts: Iterable[BrowserContext]) -> "ProcessorMeter":
+    async def connect(cls, contexts: Iterable[BrowserContext]) -> ProcessorMeter:
         """Connect to the browsers of these contexts."""
         browsers = {
             id(context.browser): context.browser

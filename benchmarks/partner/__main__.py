@@ -65,7 +65,7 @@ class MeteredSite(Site):
 
     served = 0
 
-    async def __call__(self, request: Request) -> AsyncGenerator[bytes, None]:
+    async def __call__(self, request: Request) -> AsyncGenerator[bytes]:
         """Yield the response in pieces."""
         async for piece in super().__call__(request):
             self.served += len(piece)

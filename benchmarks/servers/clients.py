@@ -66,7 +66,7 @@ class Servers:
         self._addresses = addresses
         self._token = token
 
-    def named(self, name: str) -> "Servers":
+    def named(self, name: str) -> Servers:
         """Return the same cluster with another kind of client."""
         return Servers(name, self.processes, self._data, self._addresses, self._token)
 

@@ -16,7 +16,7 @@ jobs:
           persist-credentials: false
       - uses: astral-sh/setup-uv@v7
         with:
-          python-version: "3.13"
+          python-version: "3.15"
           activate-environment: true
       - name: Install
         env:

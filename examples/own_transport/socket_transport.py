@@ -73,7 +73,7 @@ class SocketTransport:
         try:
             while head := await reader.readexactly(4):
                 self._deliver(peer, await reader.readexactly(int.from_bytes(head, "big")))
-        except (OSError, asyncio.IncompleteReadError):
+        except OSError, asyncio.IncompleteReadError:
             pass
         finally:
             writer.transport.abort()

@@ -103,7 +103,7 @@ def main(arguments: Sequence[str]) -> int:
         print(f"chaos: {error}", file=sys.stderr)
     except subprocess.CalledProcessError:
         print("chaos: building the site failed", file=sys.stderr)
-    except (KeyboardInterrupt, asyncio.CancelledError):
+    except KeyboardInterrupt, asyncio.CancelledError:
         print("chaos: interrupted", file=sys.stderr)
     return 2
 

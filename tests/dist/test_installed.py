@@ -191,15 +191,12 @@ def test_the_extras_of_wraft_bring_their_commands_and_modules(install: Install) 
 
 
 @pytest.mark.parametrize(
-    "versions", [("pytest==7.2.2", "pluggy==1.0.0"), ("pytest==7.4.4",), ("pytest==8.0.0",)]
+    "versions", [("pytest==7.4.4", "pluggy==1.0.0"), ("pytest==7.4.4",), ("pytest==8.0.0",)]
 )
 def test_the_plugin_breaks_no_test_that_does_not_use_it(
     versions: tuple[str, ...], install: Install, tmp_path: Path
 ) -> None:
     environment = install("wraft")
-    is_before_3_14 = environment.python("import sys; print(sys.version_info < (3, 14))") == "True\n"
-    if "pytest==7.2.2" in versions and not is_before_3_14:
-        pytest.skip("this pytest needs ast.Str, which Python 3.14 has removed")
     python = environment.folder / "bin/python"
     run(sys.executable, "-m", "uv", "pip", "install", "--python", python, *versions, cwd=tmp_path)
     (tmp_path / "test_other.py").write_text("def test_other(): pass")

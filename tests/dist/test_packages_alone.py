@@ -153,7 +153,6 @@ def test_a_package_declares_what_it_imports() -> None:
             requirement.name for requirement in (*declared(name), *declared(name, extras=True))
         ]
         known = (*sys.stdlib_module_names, *PYODIDE, *map(import_name, [name, *needs]))
-        known += ("typing_extensions",)  # Type checkers bring it. The test above needs none.
         prefixes = tuple(f"{package}." for package in known)
         for file in folder.glob("src/**/*.py"):
             for node in ast.walk(ast.parse(file.read_text())):

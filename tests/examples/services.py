@@ -42,7 +42,7 @@ class Service:
             except HTTPError as error:
                 error.close()
                 return False
-            except (URLError, ConnectionError):
+            except URLError, ConnectionError:
                 return False
             return True
 

@@ -118,13 +118,11 @@ def test_an_unusable_type_is_explained_in_fields_and_parameters(kind: Any, messa
 def test_a_pydantic_model_is_not_a_state() -> None:
     with pytest.raises(InvalidState, match="Model is a pydantic model"):
         Replica(Model())
-    with pytest.raises((InvalidState, RuntimeError)) as raised:  # Python 3.11 wraps the error.
+    with pytest.raises(InvalidState, match="Counter is a pydantic model"):
 
         class Counter(BaseModel):
             @command
             def add(self, context: Context) -> None: ...
-
-    assert "Counter is a pydantic model" in str(raised.value.__cause__ or raised.value)
 
 
 class Lease(Struct):

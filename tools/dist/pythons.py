@@ -8,7 +8,7 @@ import sys
 from pathlib import Path
 from typing import Final
 
-SUPPORTED: Final = ("3.11", "3.12", "3.13", "3.14", "3.15")
+SUPPORTED: Final = ("3.14", "3.15")
 """The versions that the packages name in their classifiers."""
 
 _PLACES: Final = ("~/.pyenv/versions/*/bin", "~/.local/share/uv/python/*/bin")

@@ -42,7 +42,7 @@ def _exists(name: str) -> bool:
     parent, _, last = name.rpartition(".")
     try:
         resolve_name(name)
-    except (ImportError, AttributeError):
+    except ImportError, AttributeError:
         if not _exists(parent):
             return False
         owner = resolve_name(parent)

@@ -6,8 +6,5 @@ runs:
     - uses: actions/setup-python@ece7cb06caefa5fff74198d8649806c4678c61a1 # v6.3.0
       with:
         python-version: | # The last one is `python3`.
-          3.15
           3.14
-          3.13
-          3.12
-          3.11
+          3.15

@@ -69,7 +69,7 @@ def host(
     settings = json.dumps({"introducer": introducer, "hosts": [], "target_size": 1})
     site = Site(folder, {"/site.json": settings.encode()})
 
-    async def answer(request: Request) -> AsyncGenerator[bytes, None]:
+    async def answer(request: Request) -> AsyncGenerator[bytes]:
         if not compresses:
             request.headers.pop("Accept-Encoding", None)
         head, *body = [piece async for piece in site(request)]

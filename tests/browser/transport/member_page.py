@@ -37,7 +37,7 @@ def live_proxies() -> int:
     for proxy in made_proxies:
         try:
             proxy.unwrap()
-        except (JsException, RuntimeError):
+        except JsException, RuntimeError:
             continue
         count += 1
     return count

@@ -94,6 +94,6 @@ def _fails(bug: Bug, test: Callable[[], None]) -> bool:
     with inserted(bug):
         try:
             test()
-        except (Exception, pytest.fail.Exception):  # noqa: BLE001 - a bug can raise anything
+        except Exception, pytest.fail.Exception:  # noqa: BLE001 - a bug can raise anything
             return True
     return False

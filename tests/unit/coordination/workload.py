@@ -43,7 +43,7 @@ async def use(name: str, cluster: Cluster, recorder: Recorder[int, int]) -> None
         call = recorder.called(name, key, 0 if operation is read else 1)
         try:
             recorder.returned(call, await operation(cluster, key))
-        except (Conflict, NoLeader):
+        except Conflict, NoLeader:
             recorder.refused(call)
         except OutcomeUnknown:
             pass

@@ -61,7 +61,7 @@ def test_it_names_missing_debian_packages(programs: Path) -> None:
 def test_it_does_nothing_if_nothing_is_missing(programs: Path) -> None:
     add_program(programs, "id", "echo 0")
     browsers = ("chromium", "firefox-esr", "WebKitWebDriver", "Xvfb", "xauth")
-    for name in (*browsers, "npm", "unshare", "ip", "nft", "mosquitto", "turnserver"):
+    for name in (*browsers, "node", "npm", "unshare", "ip", "nft", "mosquitto", "turnserver"):
         add_program(programs, name)
     for argument in ("browser", "npm", "relays", "hosts"):
         result = prepare(programs, argument)
@@ -94,7 +94,15 @@ def test_an_old_python_is_not_used(programs: Path) -> None:
     add_program(programs, "python3", "exit 1")
     result = prepare(programs, "venv")
     assert result.returncode == 1
-    assert "Python 3.11 or newer is needed" in result.stderr
+    assert "Python 3.14 or newer is needed" in result.stderr
+
+
+def test_an_old_node_is_not_used(programs: Path) -> None:
+    add_program(programs, "npm")
+    add_program(programs, "node", "exit 1")
+    result = prepare(programs, "npm")
+    assert result.returncode == 1
+    assert "Node.js 26 or newer is needed" in result.stderr
 
 
 @pytest.fixture(params=["root-systemd", "sudo-systemd", "root-sysv", "sudo-sysv"])

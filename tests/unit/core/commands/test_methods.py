@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -112,7 +111,6 @@ def test_an_argument_that_equals_its_default_is_not_sent() -> None:
     assert msgspec.to_builtins(call) == {"type": "go"}
 
 
-@pytest.mark.skipif(sys.version_info < (3, 14), reason="older ones evaluate annotations eagerly")
 def test_an_annotation_may_name_a_later_class_without_quotes() -> None:
     source = f"class Early(Struct):\n {HEAD}, late: Late) -> None: ...\nclass Late(Struct): ..."
     names = {**globals()}

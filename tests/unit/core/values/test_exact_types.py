@@ -61,7 +61,7 @@ def state_of(kind: Any, values: list[Any]) -> Any:
 def assert_survives(state: Any, *, unshared: bool = False) -> None:
     try:
         data, decoder = encode(state), MsgpackDecoder(type(state))
-    except (OverflowError, UnicodeError):
+    except OverflowError, UnicodeError:
         return  # Plain values are still encoded, which reports these.
     again = decoder.decode(data)
     assert find_difference(state, again, "", is_exact_number, unshared=unshared) is None

@@ -229,7 +229,7 @@ async def test_no_series_of_incomplete_deployments_converts_money_twice(
         async with project.packaged(with_releases=rng.randrange(number)):
             try:
                 assert await project.pay(unit) == balance + unit
-            except (InvalidState, StateFailed):
+            except InvalidState, StateFailed:
                 pass
             else:
                 balance += unit

@@ -30,7 +30,7 @@ def main() -> None:
     storage = SqliteStorage(path, cluster_name=CLUSTER)
     if state == "loaded":
         asyncio.run(write(storage))
-    # Forking beside the storage's thread is what this tests. Python 3.12 and newer warn about it.
+    # Forking beside the storage's thread is what this tests. Python warns about it.
     warnings.filterwarnings("ignore", "This process .* is multi-threaded")
     if os.fork() == 0:
         if end == "killed":

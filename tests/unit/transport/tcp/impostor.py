@@ -20,7 +20,7 @@ async def attacker(tls: Tls, handle: Handle) -> AsyncIterator[str]:
         tasks.add(task)
         try:
             await handle(reader, writer)
-        except (OSError, asyncio.CancelledError):
+        except OSError, asyncio.CancelledError:
             pass
         finally:
             writer.transport.abort()

@@ -19,8 +19,7 @@ async def copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> No
     """Pass on everything."""
     while data := await reader.read(65_536):
         writer.write(data)
-    if not writer.is_closing():  # In Python 3.11.2, `abort` fails after a second call.
-        writer.close()
+    writer.close()
 
 
 async def test_nobody_can_pass_on_the_proofs_of_two_members(start: StartMember) -> None:

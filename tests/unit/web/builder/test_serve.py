@@ -199,7 +199,7 @@ async def test_a_stalled_download_holds_up_nobody_and_continues_later(site: Path
     (site / "large").write_bytes(content)
     read = 0
 
-    async def counted(request: Request) -> AsyncGenerator[bytes, None]:
+    async def counted(request: Request) -> AsyncGenerator[bytes]:
         nonlocal read
         async with aclosing(Site(site, {})(request)) as pieces:
             async for piece in pieces:
@@ -225,7 +225,7 @@ async def test_a_stalled_download_holds_up_nobody_and_continues_later(site: Path
 async def test_a_download_ends_with_its_connection_or_with_the_server() -> None:
     running = 0
 
-    async def endless(_: Request) -> AsyncGenerator[bytes, None]:
+    async def endless(_: Request) -> AsyncGenerator[bytes]:
         nonlocal running
         running += 1
         try:

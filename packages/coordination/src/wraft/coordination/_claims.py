@@ -97,7 +97,7 @@ class Claim(ABC):
                 lease.keep_alive(on_lost=self._cancel_block)
             if progress == "waiting":
                 progress = await lease.wait_for_turn()
-        except (Exception, asyncio.CancelledError):
+        except Exception, asyncio.CancelledError:
             lease.abandon(was_used=False)
             raise
         if isinstance(progress, Grant) and lease.is_alive:

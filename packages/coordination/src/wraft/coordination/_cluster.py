@@ -152,7 +152,7 @@ class Cluster:
             except LockLost as error:
                 if error.claim is not lock:
                     raise
-            except (NoLeader, OutcomeUnknown):
+            except NoLeader, OutcomeUnknown:
                 if is_elected:  # The job raised it.
                     raise
             except Overloaded:

@@ -74,7 +74,7 @@ class Clients:
         introducer: Introducer,
         handshake: Handshake,
         settings: Settings,
-        keeper: "KeeperServer | None",
+        keeper: KeeperServer | None,
     ) -> None:
         self.introducer = introducer
         self.handshake = handshake
@@ -132,7 +132,7 @@ class Clients:
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
 
-    def add(self, websocket: "WebSocket") -> None:
+    def add(self, websocket: WebSocket) -> None:
         """Count a new TCP connection, and abort it if it exceeds a limit."""
         self._all.add(websocket)
         self.expendable[websocket] = None
@@ -143,7 +143,7 @@ class Clients:
         if self._is_stopping or not self.handshake.may_connect(websocket.peer, _now()):
             websocket.abort()
 
-    def remove(self, websocket: "WebSocket") -> None:
+    def remove(self, websocket: WebSocket) -> None:
         self._all.remove(websocket)
         self.expendable.pop(websocket, None)
 
@@ -543,7 +543,7 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
         logger.log(level, message, *arguments)
 
 
-def _keeper_service(keeper: "KeeperServer", limits: Limits) -> Service:
+def _keeper_service(keeper: KeeperServer, limits: Limits) -> Service:
     return Service(
         replace(limits, queue_bytes=max(limits.queue_bytes, _KEEPER_QUEUE_BYTES)),
         lambda refusal: keeper.refusal("limit", refusal.message),
@@ -562,7 +562,7 @@ class _KeeperSocket:
         clients: Clients,
         websocket: WebSocket,
         connection: ClientSocket,
-        keeper: "KeeperServer",
+        keeper: KeeperServer,
         visitor: Visitor,
     ) -> None:
         self._clients = clients

@@ -250,7 +250,7 @@ def find_token_error(token: str | None, secret: str) -> str | None:
         return "This device's token has no expiry time (`exp`)"
     except jwt.ImmatureSignatureError:
         return "This device's token is not valid yet, so a clock is wrong"
-    except (jwt.InvalidTokenError, ValueError, RecursionError, OverflowError):
+    except jwt.InvalidTokenError, ValueError, RecursionError, OverflowError:
         return "This device's token is malformed"
     return None
 

@@ -9,7 +9,7 @@ from wraft.introducer._client_address import THIS_MACHINE
 from wraft.introducer._ice_servers import IceServers
 from wraft.introducer._limits import Limits
 
-Download = AsyncGenerator[bytes, None]
+Download = AsyncGenerator[bytes]
 """An HTTP response with its headers, in pieces. Other clients get their turn between two pieces."""
 Site = Callable[[Request], Download]
 

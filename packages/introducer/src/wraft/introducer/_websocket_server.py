@@ -58,7 +58,7 @@ async def _run_keeper(
     limits: Limits,
     handshake: Handshake,
     is_own_host: Callable[[str], bool],
-) -> "AsyncIterator[KeeperServer]":
+) -> AsyncIterator[KeeperServer]:
     """Run the keeper during the block.
 
     :raises KeeperError: it cannot start

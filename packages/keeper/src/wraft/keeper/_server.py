@@ -230,7 +230,7 @@ class KeeperServer:
         """Whether the database accepted a write, or was merely full, when it was last checked."""
         return self._health.is_healthy
 
-    def connect(self, socket: MemberSocket, address: str | None) -> "MemberConnection":
+    def connect(self, socket: MemberSocket, address: str | None) -> MemberConnection:
         """Serve a new WebSocket.
 
         :param address: the address that the client's limits apply to, or None for no limits
@@ -255,7 +255,7 @@ class KeeperServer:
 
     # --- the frames of members --------------------------------------------------------------------
 
-    def on_frame(self, connection: "MemberConnection", data: str | bytes) -> None:
+    def on_frame(self, connection: MemberConnection, data: str | bytes) -> None:
         if connection.is_closed:
             return
         if connection.room is not None and connection.room.idle_leader is not None:
@@ -268,7 +268,7 @@ class KeeperServer:
         except RejectionError as refusal:
             self._end(connection, refusal)
 
-    def on_closed(self, connection: "MemberConnection") -> None:
+    def on_closed(self, connection: MemberConnection) -> None:
         """Remove a connection whose WebSocket is closing or closed. Idempotent."""
         if connection.viewer is not None:
             self._viewers.leave(connection.viewer)
@@ -279,7 +279,7 @@ class KeeperServer:
         elif room is not None:
             del self._rooms[room.name]
 
-    def _handle(self, connection: "MemberConnection", data: str | bytes) -> None:
+    def _handle(self, connection: MemberConnection, data: str | bytes) -> None:
         if isinstance(data, str):
             raise _invalid("a text frame instead of a binary one")
         try:
@@ -317,7 +317,7 @@ class KeeperServer:
             return partial(_delete, room, frame.keeper_id)
         return partial(_look, room)
 
-    def _on_viewer_frame(self, connection: "MemberConnection", frame: frames.MemberFrame) -> None:
+    def _on_viewer_frame(self, connection: MemberConnection, frame: frames.MemberFrame) -> None:
         """Viewers never join a room of members, and their frames reach no other handler."""
         viewer = connection.viewer
         if isinstance(frame, frames.Fetch) and viewer is not None and viewer.request is None:
@@ -331,14 +331,14 @@ class KeeperServer:
         else:
             raise _invalid("a frame that is not allowed at this point, or with a view-only link")
 
-    def _on_hello(self, connection: "MemberConnection", hello: frames.Hello) -> None:
+    def _on_hello(self, connection: MemberConnection, hello: frames.Hello) -> None:
         if error := self._check_token(hello.token):
             raise RejectionError("token", error)
         connection.observes_limit = hello.observes_limit
         signed = frames.signed_bytes(connection.nonce, hello.member, hello.host)
         try:
             Ed25519PublicKey.from_public_bytes(hello.public_key).verify(hello.signature, signed)
-        except (InvalidSignature, ValueError):
+        except InvalidSignature, ValueError:
             raise _invalid("a wrong signature") from None
         if not self._is_own_host(hello.host):
             raise RejectionError(
@@ -363,7 +363,7 @@ class KeeperServer:
         self._add(connection, room, partial(self._greet, name))
 
     def _on_request(
-        self, connection: "MemberConnection", room: _Room, frame: frames.Raft, data: bytes
+        self, connection: MemberConnection, room: _Room, frame: frames.Raft, data: bytes
     ) -> None:
         try:
             header = decode_header(frame.payload)
@@ -463,7 +463,7 @@ class KeeperServer:
 
     def _add(
         self,
-        connection: "MemberConnection",
+        connection: MemberConnection,
         room: _Room,
         work: Callable[[Transaction], _Outcome],
         request_bytes: int | None = None,
@@ -520,7 +520,7 @@ class KeeperServer:
 
         self._jobs.add(Job(room.name, work, done, connection.address))
 
-    def _submit(self, connection: "MemberConnection", heartbeat: bytes) -> None:
+    def _submit(self, connection: MemberConnection, heartbeat: bytes) -> None:
         """Give a repeated heartbeat a job after all. If the server is busy, it is dropped."""
         if connection.is_closed:
             return
@@ -528,7 +528,7 @@ class KeeperServer:
         with suppress(RejectionError):
             self._handle(connection, heartbeat)
 
-    def _note(self, room: _Room, outcome: _Outcome, asker: "MemberConnection | None") -> None:
+    def _note(self, room: _Room, outcome: _Outcome, asker: MemberConnection | None) -> None:
         """Send `Copy` to the member that asked for it, or to all if the copy is another one."""
         is_other = (outcome.keeper_id, outcome.is_closed) != (room.keeper_id, room.is_closed)
         if not is_other and outcome.term_before != room.term:
@@ -575,7 +575,7 @@ class KeeperServer:
             receiver.socket.send(encode_frame(frames.Peers(others)))
 
     def _refuse(
-        self, connection: "MemberConnection", refusal: RejectionError, *, is_request: bool
+        self, connection: MemberConnection, refusal: RejectionError, *, is_request: bool
     ) -> None:
         """Tell a member that a job has changed nothing."""
         now = self._loop.time()
@@ -588,19 +588,19 @@ class KeeperServer:
             connection.next_refusal = now + _REFUSAL_SECONDS
             self._send_refusal(connection, refusal)
 
-    def _send_refusal(self, connection: "MemberConnection", refusal: RejectionError) -> None:
+    def _send_refusal(self, connection: MemberConnection, refusal: RejectionError) -> None:
         refusals = self._statistics.refusals
         refusals[refusal.reason] = refusals.get(refusal.reason, 0) + 1
         connection.socket.send(self.refusal(refusal.reason, refusal.message))
 
     # --- the end of connections and of copies -----------------------------------------------------
 
-    def _end(self, connection: "MemberConnection", refusal: RejectionError) -> None:
+    def _end(self, connection: MemberConnection, refusal: RejectionError) -> None:
         self._send_refusal(connection, refusal)
         connection.socket.close(_REFUSED, refusal.reason)
         self.on_closed(connection)
 
-    def _leave(self, connection: "MemberConnection") -> _Room | None:
+    def _leave(self, connection: MemberConnection) -> _Room | None:
         """Take a member out of its room. Return the room, if it was in one."""
         room = connection.room
         connection.room = None

@@ -149,7 +149,7 @@ class Transaction:
             ):
                 self._copies[room] = StoredCopy(self, *row)
 
-    def find(self, room: bytes) -> "StoredCopy | None":
+    def find(self, room: bytes) -> StoredCopy | None:
         """Return the copy of one of the rooms. That counts as a use."""
         copy = self._copies.get(room)
         if copy is not None and not copy.is_intact:  # It could vote twice.
@@ -161,7 +161,7 @@ class Transaction:
             copy.day = max(copy.day, self._today)
         return copy
 
-    def peek(self, room: bytes) -> "StoredCopy | None":
+    def peek(self, room: bytes) -> StoredCopy | None:
         """Like `find`, but it does not keep the copy from expiring."""
         return self._copies.get(room)
 
@@ -174,7 +174,7 @@ class Transaction:
         )
         return {row[0]: tuple(row[1:]) for row in rows}
 
-    def create(self, room: bytes, address: str | None = None) -> "StoredCopy":
+    def create(self, room: bytes, address: str | None = None) -> StoredCopy:
         """Start an empty copy in a room that has none. It counts towards the share of `address`.
 
         :raises RejectionError: the keeper is full, or the share is used up

@@ -108,7 +108,7 @@ class Role(StrEnum):
 
 LEADER: Final = Role.LEADER
 FOLLOWER: Final = Role.FOLLOWER
-"""For hot paths: on Python 3.11 a global name is 14 times faster than an enum member."""
+"""For hot paths: a global name is faster than an enum member."""
 
 # --- entries, which have the same form in messages, records and snapshots -------------------------
 

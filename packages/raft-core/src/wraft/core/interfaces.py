@@ -5,7 +5,7 @@ test suite for each. The smaller protocols that follow each one are optional ext
 """
 
 from collections.abc import Callable, Iterable, Sequence
-from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeAlias, TypeVar, runtime_checkable
+from typing import Any, ClassVar, Protocol, TypeAlias, TypeVar, runtime_checkable
 
 from msgspec import Struct
 
@@ -17,15 +17,9 @@ from wraft.core.errors import InvalidConfig
 Command_contra = TypeVar("Command_contra", contravariant=True)
 Result_co = TypeVar("Result_co", covariant=True)
 
-if TYPE_CHECKING:
-    import typing_extensions
-
-    # A State with `@command` gives a type checker nothing to infer them from.
-    Command = typing_extensions.TypeVar("Command", default=Any)
-    Result = typing_extensions.TypeVar("Result", default=Any)
-else:
-    Command = TypeVar("Command")
-    Result = TypeVar("Result")
+# A State with `@command` gives a type checker nothing to infer them from.
+Command = TypeVar("Command", default=Any)
+Result = TypeVar("Result", default=Any)
 
 # --- transport ---------------------------------------------------------------------------------
 

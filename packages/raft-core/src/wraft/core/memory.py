@@ -32,7 +32,7 @@ class MemoryNetwork:
         self._messages: deque[tuple[NodeId, NodeId, bytes]] = deque()
         self._is_scheduled = False
 
-    def transport(self, *, max_payload: int = 1024 * 1024) -> "MemoryTransport":
+    def transport(self, *, max_payload: int = 1024 * 1024) -> MemoryTransport:
         """Create the transport for one member.
 
         :param max_payload: see `Transport.max_payload`
@@ -65,7 +65,7 @@ class MemoryNetwork:
             if peer != node_id and frozenset((peer, node_id)) not in self._disconnected
         )
 
-    def _start(self, transport: "MemoryTransport", node_id: NodeId) -> None:
+    def _start(self, transport: MemoryTransport, node_id: NodeId) -> None:
         if node_id in self._transports:
             raise RuntimeError(f"member {node_id} is already on this network: stop it first")
         self._transports[node_id] = transport

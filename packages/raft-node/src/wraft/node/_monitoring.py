@@ -200,8 +200,7 @@ async def _serve(
     reader: asyncio.StreamReader,
     writer: asyncio.StreamWriter,
 ) -> None:
-    # At exit, Python 3.11 would log a traceback for each handler that ends cancelled.
-    with suppress(OSError, EOFError, asyncio.LimitOverrunError, asyncio.CancelledError):
+    with suppress(OSError, EOFError, asyncio.LimitOverrunError):
         async with asyncio.timeout(_REQUEST_TIMEOUT):
             head = await reader.readuntil(b"\r\n\r\n")
             writer.write(await _response(metrics, node, head.split(b"\r\n", 1)[0]))

@@ -88,7 +88,7 @@ def _wait_for_pause(directory: Path) -> tuple[int, int]:
 def _read(directory: Path) -> tuple[int, int]:
     try:
         return _PROGRESS.unpack((directory / APPLYING).read_bytes())
-    except (OSError, struct.error):
+    except OSError, struct.error:
         return 0, 0
 
 

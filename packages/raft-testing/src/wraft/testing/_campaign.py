@@ -53,7 +53,7 @@ class Result(Struct):
     failed: list[int] = []
     """The seeds that broke an invariant."""
 
-    def add(self, other: "Result") -> None:
+    def add(self, other: Result) -> None:
         self.seeds += other.seeds
         self.steps += other.steps
         self.counts += other.counts

@@ -327,7 +327,7 @@ def _run(handler: Callable[[], object]) -> None:
             result = handler()
             if inspect.isawaitable(result):
                 await result
-        except (Refused, _Pending):
+        except Refused, _Pending:
             pass  # A refusal is in `Window.refusals`.
 
     asyncio.run(call())

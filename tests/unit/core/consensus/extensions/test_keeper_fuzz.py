@@ -55,7 +55,7 @@ def over_the_wire(message: Any, rng: Random) -> Any:
     try:
         sent = distorted(message, rng) if rng.random() < 0.3 else message
         return decode_message(encode_message(sent))
-    except (MalformedMessage, UnsupportedVersion):
+    except MalformedMessage, UnsupportedVersion:
         return None
 
 

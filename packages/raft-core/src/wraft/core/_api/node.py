@@ -125,7 +125,7 @@ class Environment:
     clock: Callable[[], float] = time.monotonic
     wall_clock: Callable[[], float] = time.time
     applying: memoryview | None = None
-    checks: "StateChecks | None" = None
+    checks: StateChecks | None = None
     advice: Advice = field(default_factory=Advice)
     background: BackgroundRunner | None = None
 
@@ -691,7 +691,7 @@ class Node(Generic[S_co]):
 
     # --- other threads -------------------------------------------------------------------------
 
-    def blocking(self) -> "BlockingNode[S_co]":
+    def blocking(self) -> BlockingNode[S_co]:
         """Return a blocking API for other threads: `node.blocking().propose(command)`.
 
         :raises Stopped: this node was never started
@@ -1012,7 +1012,7 @@ def _with_defaults(config: Config, storage: Storage, transport: Transport) -> Co
 def _make_machine(
     state: State,
     observers: Observers,
-    checks: "StateChecks | None",
+    checks: StateChecks | None,
     *,
     is_draft: bool,
     is_lazy: bool,

@@ -58,5 +58,5 @@ def _encode_default(field: inspect.Field) -> bytes:
         return b""
     try:
         return msgpack.encode(default, order="deterministic")
-    except (TypeError, ValueError, OverflowError):
+    except TypeError, ValueError, OverflowError:
         return b""

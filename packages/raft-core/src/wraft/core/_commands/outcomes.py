@@ -39,7 +39,7 @@ class Outcome(Struct, frozen=True, array_like=True, gc=False):
     data: bytes
 
     @classmethod
-    def failure(cls, data: bytes) -> "Outcome":
+    def failure(cls, data: bytes) -> Outcome:
         """Return the outcome of a command that has failed with this message."""
         return cls(FAILED, data)
 

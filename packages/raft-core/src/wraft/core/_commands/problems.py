@@ -157,7 +157,7 @@ def field_hints(record: type) -> dict[str, Any]:
     for base in reversed(record.__mro__):
         try:
             annotations = get_annotations(base)
-        except NameError as error:  # Since Python 3.14, one undefined name hides them all.
+        except NameError as error:  # One undefined name hides them all.
             hints[""] = error
             continue
         for name, annotation in annotations.items():

@@ -157,7 +157,7 @@ def _nodes_in_methods(kind: type) -> list[tuple[str, ast.AST]]:
     """Return the assignments and their targets in a class's methods, with the method's name."""
     try:
         (definition,) = ast.parse(textwrap.dedent(inspect.getsource(kind))).body
-    except (OSError, TypeError, SyntaxError):  # It has no source.
+    except OSError, TypeError, SyntaxError:  # It has no source.
         return []
     methods = [node for node in ast.iter_child_nodes(definition) if type(node) is ast.FunctionDef]
     return [
@@ -205,7 +205,7 @@ def _default_problems(kind: Any) -> Iterator[Problem]:
             try:
                 loaded = msgspec.convert(default, get_type_hints(node.cls)[field.name])
                 is_changed = encode(loaded) != encode(default)
-            except (TypeError, NameError, KeyError, ValueError, OverflowError):
+            except TypeError, NameError, KeyError, ValueError, OverflowError:
                 continue  # A default of an entirely wrong type is reported when it is saved.
             if is_changed and (
                 find_difference(default, loaded, "", is_exact_number) or _is_hashed(node, kind)

@@ -94,7 +94,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
         learners: Iterable[NodeId] = (),
         outgoing: Iterable[NodeId] = (),
         demoted: Iterable[NodeId] = (),
-    ) -> "Configuration":
+    ) -> Configuration:
         """Build a configuration from members in any order. A voter is never also a learner."""
         voting = set(voters)
         leaving = set(outgoing)
@@ -158,7 +158,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
         merged = dict([*self.metadata, *changes])
         return tuple(sorted((name, value) for name, value in merged.items() if value is not None))
 
-    def with_members(self, voters: Iterable[NodeId], learners: Iterable[NodeId]) -> "Configuration":
+    def with_members(self, voters: Iterable[NodeId], learners: Iterable[NodeId]) -> Configuration:
         """Return a non-joint configuration with these members."""
         return replace(
             self,
@@ -179,7 +179,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
         dropped = earlier[: max(surplus, 0)]
         return (*(member for member in self.tombstones if member not in dropped), *new)
 
-    def first_step_to(self, target: "Configuration") -> "Configuration":
+    def first_step_to(self, target: Configuration) -> Configuration:
         """Return the next configuration: joint if the voters change, otherwise the target."""
         if target.voters == self.voters:
             return target
@@ -191,7 +191,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
             demoted=tuple(sorted(leaving & set(target.learners))),
         )
 
-    def leave_joint(self) -> "Configuration":
+    def leave_joint(self) -> Configuration:
         """Return the configuration after a joint one, without the old voters."""
         after = self.with_members(self.voters, {*self.learners, *self.demoted})
         is_alone = len(self.voters) == 1 and not self.keepers

@@ -169,7 +169,7 @@ class PeerProgress:
         self.match_index = self.sent_commit = 0
         self.probe(next_index)
 
-    def send_snapshot(self, encoded: EncodedSnapshot) -> "OutgoingSnapshot":
+    def send_snapshot(self, encoded: EncodedSnapshot) -> OutgoingSnapshot:
         """Start sending a snapshot, because the entries at `next_index` are compacted."""
         self.state = SNAPSHOT
         self.upload = None

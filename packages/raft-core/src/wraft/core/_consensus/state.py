@@ -268,7 +268,7 @@ class RaftState:
         self.candidacy = self.leadership = None
         self.reset_election_timer()
 
-    def become_pre_candidate(self) -> "Candidacy":
+    def become_pre_candidate(self) -> Candidacy:
         """Enter the pre-vote phase (thesis, 9.6), without changing the term."""
         earlier = self.candidacy
         if earlier is not None and self.role is Role.PRE_CANDIDATE:
@@ -299,13 +299,13 @@ class RaftState:
         self.vote_for(self.node_id)
         self.candidacy = Candidacy({}, vote_write=self.pending_writes.last_write + 1)
 
-    def become_candidate_again(self, undecided: "Candidacy") -> None:
+    def become_candidate_again(self, undecided: Candidacy) -> None:
         """Return from the pre-vote to the election of the current term."""
         self.role = Role.CANDIDATE
         self.candidacy = undecided
         self.reset_election_timer()
 
-    def become_leader(self) -> "Leadership":
+    def become_leader(self) -> Leadership:
         """Become the leader. The caller must call `leader.start_term` next.
 
         :raises InvariantBroken: this member is not a candidate
@@ -542,7 +542,7 @@ class Candidacy(Struct):
     """Whether each voter that has replied has granted its vote."""
     vote_write: WriteId = 0
     """The write that makes a candidate's own vote durable."""
-    undecided: "Candidacy | None" = None
+    undecided: Candidacy | None = None
     """A pre-candidate's election in the current term, for which votes may still arrive."""
 
 
@@ -599,9 +599,9 @@ class Leadership(Struct, kw_only=True):
     # Membership changes and leadership transfer (`membership.changes`, `transfer`).
     reconsider: bool = True
     """Whether to check in this step if the membership must change."""
-    pending_change: "PendingChange | None" = None
-    catch_up_rounds: "dict[NodeId, CatchUpRound]" = {}
-    transfer: "LeadershipTransfer | None" = None
+    pending_change: PendingChange | None = None
+    catch_up_rounds: dict[NodeId, CatchUpRound] = {}
+    transfer: LeadershipTransfer | None = None
 
 
 class PendingChange(Struct):

@@ -187,7 +187,7 @@ def apply_to_copy(entries: Sequence[Entry], machine: StateMachine) -> StateMachi
         try:
             apply_entry(entry, copy)
             copy.programs.update_own()
-        except (UnsupportedVersion, StateFailed):  # It may have been partly applied.
+        except UnsupportedVersion, StateFailed:  # It may have been partly applied.
             return apply_to_copy(entries[:count], machine)
     return copy
 

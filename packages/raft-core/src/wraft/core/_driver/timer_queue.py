@@ -12,7 +12,7 @@ class Timed:
 
     deadline = inf
     """Use `wake_at` to move it earlier. A later value may be assigned directly."""
-    timer_queue: "TimerQueue | None" = None
+    timer_queue: TimerQueue | None = None
 
     def wake_at(self, deadline: float) -> None:
         """Replace the deadline."""

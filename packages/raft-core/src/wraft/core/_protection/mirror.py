@@ -85,7 +85,6 @@ class Mirror:
         self._apply = alias_guard.apply_function(state, repeats=True)
         self._bytes = 0
         """The cost of the latest check."""
-        # Before Python 3.12, testing for a protocol takes longer than checking a small State.
         self._is_custom = isinstance(state, SnapshotState)
         if not self._is_custom:
             self.reload()  # A default may be a global.

@@ -228,7 +228,7 @@ class _Frame:
             replaced = _COPY.union(*(old - end for end in ends))
             self._variables[name] = _COPY.union(*ends) - replaced
 
-    def _inner(self, scope: ast.AST) -> "_Frame":
+    def _inner(self, scope: ast.AST) -> _Frame:
         variables = self._variables | dict.fromkeys(variables_in(scope), _COPY)
         return _Frame(self._search, self._function, variables)
 

@@ -103,7 +103,7 @@ def _start_problems(kind: type, names: Names, *, is_draft: bool) -> Iterator[Pro
     except TypeError as error:
         message = f"{name} could never be updated, because a release calls {name}() ({error})"
         yield Problem(kind, "__init__", f"{message}. Give it a default")
-    except (NameError, ValueError):
+    except NameError, ValueError:
         pass  # It has no signature, or an annotation that is reported elsewhere.
 
 

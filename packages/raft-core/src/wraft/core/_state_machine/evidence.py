@@ -124,7 +124,7 @@ class Evidence(Struct, array_like=True):
     """The last entry that was applied with another runtime than its author's, or without one."""
 
     @classmethod
-    def unknown(cls) -> "Evidence":
+    def unknown(cls) -> Evidence:
         """Return the evidence for a snapshot that has none."""
         return cls(changed=MAX_COUNT)
 

@@ -166,7 +166,7 @@ class Program:
             if context.timers:
                 timers = context.timers.items()
                 timeline.update({key: timer and self._encode_timer(timer) for key, timer in timers})
-        except (MemoryError, RecursionError):
+        except MemoryError, RecursionError:
             raise
         except Exception as failure:
             if self._rollback is not None:
@@ -257,7 +257,7 @@ class Program:
             self._rollback.reset(data)
         self._on_replaced()
 
-    def take_over(self, old: "Program", version: int) -> None:
+    def take_over(self, old: Program, version: int) -> None:
         """Replace the state with that of an earlier release, through `migrate`.
 
         If that state cannot be stored, `migrate` gets the offending values as they are. Those
@@ -277,7 +277,7 @@ class Program:
             self.load(data if isinstance(old.state, SnapshotState) else with_version(data, version))
         self.alias_guard.error = old.alias_guard.error  # The data is still wrong, so keep the log.
 
-    def _take_over_unstorable(self, old: "Program", version: int) -> None:
+    def _take_over_unstorable(self, old: Program, version: int) -> None:
         origins = Origins()
         try:
             if isinstance(old.state, SnapshotState) or isinstance(self.state, SnapshotState):

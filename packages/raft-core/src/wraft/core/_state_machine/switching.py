@@ -150,7 +150,7 @@ class Programs:
         self.release = release
         self.active = program
 
-    def copy_from(self, other: "Programs") -> None:
+    def copy_from(self, other: Programs) -> None:
         """Adopt the release and the data of `other`, even if its state cannot be stored."""
         self.release = other.release
         self.active = self._program_of(other.active.release)
@@ -223,7 +223,7 @@ class Programs:
             try:
                 data = own.converter.convert(_encode(earlier), self.active.version)
                 command = own.decode_command(data)
-            except (UnsupportedVersion, StateFailed):
+            except UnsupportedVersion, StateFailed:
                 continue
             converted = None
             with suppress(Exception):  # The user's values, whose type may have changed.

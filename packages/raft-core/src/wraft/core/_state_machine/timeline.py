@@ -49,7 +49,7 @@ class Timeline(Struct, array_like=True, dict=True):
         ]
         heapify(self._heap)
 
-    def copy(self) -> "Timeline":
+    def copy(self) -> Timeline:
         """Return a copy with its own timers."""
         return Timeline(self.cluster, self.now, self.next_timer, dict(self.timers))
 

@@ -24,7 +24,7 @@ def type_or_any(kind: Any) -> inspect.Type:
     """Like `type_info`, but treat an annotation that msgspec does not support as `Any`."""
     try:
         return type_info(kind)
-    except (TypeError, NameError):  # A State with its own `snapshot` may have any annotations.
+    except TypeError, NameError:  # A State with its own `snapshot` may have any annotations.
         return inspect.AnyType()
 
 

@@ -174,18 +174,18 @@ class _Column(NamedTuple):
     hook: type | None = None
     """The nearest enclosing class with a `__post_init__`."""
 
-    def select(self, places: list[int]) -> "_Column":
+    def select(self, places: list[int]) -> _Column:
         lefts = [self.lefts[place] for place in places]
         rights = [self.rights[place] for place in places]
         return _Column(lefts, rights, lambda place: self.name(places[place]), self.hook)
 
-    def field(self, name: str) -> "_Column":
+    def field(self, name: str) -> _Column:
         get = attrgetter(name)
         lefts, rights = list(map(get, self.lefts)), list(map(get, self.rights))
         hook = type(self.lefts[0]) if hasattr(self.lefts[0], "__post_init__") else self.hook
         return _Column(lefts, rights, lambda place: f"{self.name(place)}.{name}", hook)
 
-    def items(self, lefts: Iterable[Any], rights: Iterable[Any], label: str) -> "_Column":
+    def items(self, lefts: Iterable[Any], rights: Iterable[Any], label: str) -> _Column:
         """Return a column of these collections' parts. `label` gets the path and the key."""
 
         def name(place: int) -> str:
@@ -329,7 +329,7 @@ def _pair_items(left: Any, right: Any) -> tuple[list[Any], list[Any]]:
     counterparts = {item: item for item in right}
     try:
         return list(left), [counterparts[item] for item in left]
-    except (KeyError, TypeError):
+    except KeyError, TypeError:
         with suppress(TypeError, ValueError, OverflowError):
             return sorted(left, key=encode_canonical), sorted(right, key=encode_canonical)
         return list(left), list(right)

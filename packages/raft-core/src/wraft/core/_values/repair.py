@@ -254,7 +254,7 @@ def _slice_size(container: list[Any] | dict[Any, Any]) -> int:
 def _fields_that_are_not_simple(kind: type) -> tuple[str, ...]:
     try:
         hints = get_type_hints(kind)
-    except (NameError, TypeError):
+    except NameError, TypeError:
         return field_names(kind)
     return tuple(name for name in field_names(kind) if not _is_simple(hints.get(name)))
 

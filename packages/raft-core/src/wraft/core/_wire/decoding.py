@@ -47,8 +47,8 @@ type_info: Final[Callable[[Any], inspect.Type]] = cache(inspect.type_info)
 # --- depth ----------------------------------------------------------------------------------------
 
 MAX_NESTING: Final = 500
-"""The maximum depth of untrusted data: half of what CPython 3.11 can decode, and an eighth of what
-Pyodide can. Each level takes at least one byte, so shorter data needs no check.
+"""The maximum depth of untrusted data: an eighth of what Pyodide can decode. Each level takes at
+least one byte, so shorter data needs no check.
 """
 
 _CONTAINERS: Final = bytes([*range(0x80, 0xA0), 0xDC, 0xDD, 0xDE, 0xDF])
@@ -69,7 +69,7 @@ class MsgpackDecoder(Generic[T]):
     @overload
     def __init__(self, kind: type[T], *, max_values: float = inf) -> None: ...
     @overload
-    def __init__(self: "MsgpackDecoder[Any]", kind: Any, *, max_values: float = inf) -> None: ...
+    def __init__(self: MsgpackDecoder[Any], kind: Any, *, max_values: float = inf) -> None: ...
     def __init__(self, kind: Any, *, max_values: float = inf) -> None:
         self._kind = kind
         self._max_values = max_values

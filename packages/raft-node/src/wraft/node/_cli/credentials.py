@@ -134,7 +134,7 @@ def _date(time: float | None) -> str:
         return "never"
     try:
         return f"{dt.datetime.fromtimestamp(time, dt.UTC):%Y-%m-%d %H:%M}"
-    except (OverflowError, ValueError, OSError):
+    except OverflowError, ValueError, OSError:
         return "after 9999"
 
 

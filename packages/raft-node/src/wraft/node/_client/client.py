@@ -533,7 +533,7 @@ class Client(Generic[S_co]):
                 try:
                     async with asyncio.timeout(self._check_timeout):
                         await self._queries.ask(Ask(0, b"", wait=False))
-                except (TimeoutError, NoLeader):
+                except TimeoutError, NoLeader:
                     if self._answers == answers:
                         self._reconnection.leave("it gets no answers from its leader")
                 except RaftError:

@@ -120,7 +120,7 @@ def find_address(server: Server) -> str:
         return server.loopback
     try:
         found = socket.getaddrinfo(server.host, server.port, type=socket.SOCK_STREAM)
-    except (OSError, UnicodeError):
+    except OSError, UnicodeError:
         raise StepFailed(
             "name",
             f"The name {server.host} is unknown.",
@@ -210,7 +210,7 @@ async def open_websocket(url: str) -> ClientConnection:
         what, advice = _BY_STATUS.get(status, ("does not open a WebSocket", _UPGRADE))
         text = f"The web server {what} (status {status})."
         raise StepFailed("upgrade", text, advice) from None
-    except (OSError, WebSocketException):
+    except OSError, WebSocketException:
         other = "wss" if url.startswith("ws:") else "ws"
         text = "The program listening there does not accept WebSockets."
         advice = f"Correct the port, or use {other}:// in the URL. {_UPGRADE}"
@@ -227,7 +227,7 @@ async def enter_room(url: str) -> None:
             with suppress(ConnectionClosed):  # after a rejection, which can still be read
                 await websocket.send(msgspec.json.encode(join).decode())
             frame = decode(await websocket.recv())
-    except (TimeoutError, ConnectionClosed, msgspec.DecodeError, UnicodeError):
+    except TimeoutError, ConnectionClosed, msgspec.DecodeError, UnicodeError:
         text = "The server accepts WebSockets, but it is not an introducer."
         raise StepFailed("room", text, f"Correct the address. {_START} {_BROKER}") from None
     if isinstance(frame, Rejection):

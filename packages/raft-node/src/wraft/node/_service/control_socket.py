@@ -68,7 +68,7 @@ class LocalConnection:
                 if size > limit:
                     break
                 on_message(await self._reader.readexactly(size))
-        except (OSError, asyncio.IncompleteReadError):
+        except OSError, asyncio.IncompleteReadError:
             pass
         finally:
             self._writer.close()

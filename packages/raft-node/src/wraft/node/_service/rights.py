@@ -51,7 +51,7 @@ class Caller(Struct, frozen=True):
         if not self.rights.propose:
             raise PermissionDenied("this token may not change the State: it needs --propose")
 
-    def check_batch(self, port: "ClientPort", request: Count, batch: SessionCommands) -> None:
+    def check_batch(self, port: ClientPort, request: Count, batch: SessionCommands) -> None:
         """Check a batch that a token has sent."""
         if batch.client != port.name or batch.sender or batch.is_owner or batch.first != request:
             raise PermissionDenied("this token may propose only in its own session")

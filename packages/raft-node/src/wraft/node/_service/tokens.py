@@ -95,7 +95,7 @@ class Tokens:
     `timeout` is in seconds, and `by` identifies the requester in the log.
     """
 
-    def __init__(self, node: "Node[Any]") -> None:
+    def __init__(self, node: Node[Any]) -> None:
         self._node = node
         self._creating = asyncio.Lock()
         self._index = -1

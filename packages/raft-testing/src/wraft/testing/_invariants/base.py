@@ -111,13 +111,13 @@ class Durable:
                 self.add(step)
         self.term, self.voted_for, self.incarnation = synced
 
-    def image(self) -> "Durable":
+    def image(self) -> Durable:
         """Copy the state, for `restore`."""
         image = Durable(self.node_id)
         image.restore(self)
         return image
 
-    def restore(self, image: "Durable") -> None:
+    def restore(self, image: Durable) -> None:
         """Roll the state back to an image, including the term and the vote."""
         self._remember_entries()
         self.term = image.term

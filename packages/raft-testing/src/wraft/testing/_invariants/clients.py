@@ -36,7 +36,7 @@ class ExactlyOnce(Invariant):
         self._positions: dict[int, int] = {}
         self._denied: set[int] = set()
 
-    def next_generation(self, names: Sequence[int], agreed: int) -> "ExactlyOnce":
+    def next_generation(self, names: Sequence[int], agreed: int) -> ExactlyOnce:
         """Return the state of the generation that starts with a survivor's journal.
 
         :param names: all commands in that journal, in order
@@ -225,7 +225,7 @@ class ClientHistory:
         self.reads = LinearizableReads(order)
         self.reads.acknowledged(len(order))
 
-    def next_generation(self, names: Sequence[int], agreed: int) -> "ClientHistory":
+    def next_generation(self, names: Sequence[int], agreed: int) -> ClientHistory:
         """Start the next generation; see `ExactlyOnce.next_generation`."""
         return ClientHistory(self.exactly_once.next_generation(names, agreed))
 

@@ -31,7 +31,7 @@ class SimulatedKeeper:
         profile: Profile,
         rng: Random,
         *,
-        answered: Callable[["SimulatedKeeper", NodeId, KeeperReply], None],
+        answered: Callable[[SimulatedKeeper, NodeId, KeeperReply], None],
         removed: Callable[[NodeId], None],
     ) -> None:
         self.node_id = node_id

@@ -40,7 +40,7 @@ _BLOCKS = "but must never block: queue the payload for a task or thread, or retu
 class Endpoint:
     """One start of a member: a transport, and what it has reported."""
 
-    def __init__(self, node_id: NodeId, transport: Transport, network: "Endpoints") -> None:
+    def __init__(self, node_id: NodeId, transport: Transport, network: Endpoints) -> None:
         self.node_id = node_id
         self.transport = transport
         self.peers: frozenset[NodeId] = frozenset()
@@ -133,7 +133,7 @@ class Endpoint:
             if threading.Thread.start.__code__ not in callers:
                 self._network.faults.append(f"send waited for a thread, {_BLOCKS}")
 
-    async def send_until_received(self, receiver: "Endpoint", *payloads: bytes) -> None:
+    async def send_until_received(self, receiver: Endpoint, *payloads: bytes) -> None:
         """Send payloads until all have arrived once more, since the network may lose some."""
         counts = {payload: receiver.received[self.node_id, payload] for payload in payloads}
         timeout = self._network.timeout

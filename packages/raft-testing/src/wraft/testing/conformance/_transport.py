@@ -115,7 +115,7 @@ class TransportConformance:
             for endpoint in endpoints:
                 try:
                     await endpoint.start()
-                except (ValueError, OSError):
+                except ValueError, OSError:
                     return
             await network.exchange(endpoints, "Escape ids, or raise ValueError from start.")
 

@@ -52,7 +52,7 @@ class UnsyncedJournal:
     what remains looks valid. Call `load` once, first. After an error, every later write fails.
     """
 
-    _records: "Records"  # exists after `load`
+    _records: Records  # exists after `load`
     used: int
     """The journal's size in units of the `QUOTA`, including keys."""
 

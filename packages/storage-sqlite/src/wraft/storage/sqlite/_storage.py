@@ -56,7 +56,7 @@ class SqliteStorage:
     """
 
     _database: Database | None = None
-    _writer: "Writer | None" = None
+    _writer: Writer | None = None
 
     def __init__(
         self, path: str | os.PathLike[str], *, cluster_name: str, node_id: str | None = None

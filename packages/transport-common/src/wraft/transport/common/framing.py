@@ -41,7 +41,7 @@ class Incarnation(msgspec.Struct, frozen=True):
     number: Annotated[int, msgspec.Meta(ge=1, le=2**53 - 1)]
     nonce: Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{16}$")]
 
-    def is_newer_than(self, other: "Incarnation") -> bool:
+    def is_newer_than(self, other: Incarnation) -> bool:
         """Compare two incarnations of one member."""
         return (self.number, self.nonce) > (other.number, other.nonce)
 

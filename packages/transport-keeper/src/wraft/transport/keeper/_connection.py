@@ -178,16 +178,16 @@ KeeperEvent: TypeAlias = (
 class Owner:
     """Receives a connection's events. This base class ignores them, for one-off requests."""
 
-    def on_changed(self, keeper: "KeeperConnection", before: KeeperInfo, /) -> None:
+    def on_changed(self, keeper: KeeperConnection, before: KeeperInfo, /) -> None:
         """`info` has changed, or `peers`."""
 
-    def on_failed(self, keeper: "KeeperConnection", /) -> None:
+    def on_failed(self, keeper: KeeperConnection, /) -> None:
         """`failure` has changed."""
 
-    def on_reply(self, keeper: "KeeperConnection", payload: bytes, /) -> None:
+    def on_reply(self, keeper: KeeperConnection, payload: bytes, /) -> None:
         """Handle a reply for the core."""
 
-    async def on_relayed(self, _keeper: "KeeperConnection", _peer: str, _data: bytes, /) -> bool:
+    async def on_relayed(self, _keeper: KeeperConnection, _peer: str, _data: bytes, /) -> bool:
         """Handle data that the keeper has relayed. Return whether a member provably sent it.
 
         :raises Forged: it is not authentic
@@ -542,7 +542,7 @@ class KeeperConnection:
                     case frames.Relay(peer, data):
                         if await self._owner.on_relayed(self, peer, data):
                             self._unsolicited = None
-            except (Forged, MalformedMessage, UnsupportedVersion):
+            except Forged, MalformedMessage, UnsupportedVersion:
                 self._report_forgery()
 
     def _on_peers(self, members: dict[str, int]) -> None:

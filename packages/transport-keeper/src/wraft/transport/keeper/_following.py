@@ -58,7 +58,7 @@ class SourceStatus(msgspec.Struct, frozen=True, kw_only=True):
 
 
 async def follow(
-    viewer: "Viewer[Any]",
+    viewer: Viewer[Any],
     view_key: ViewKey,
     urls: Sequence[str],
     platform: Platform,
@@ -107,7 +107,7 @@ class _Keeper(msgspec.Struct):
 class _Follower:
     def __init__(
         self,
-        viewer: "Viewer[Any]",
+        viewer: Viewer[Any],
         view_key: ViewKey,
         urls: Sequence[str],
         platform: Platform,
@@ -136,7 +136,7 @@ class _Follower:
                 keeper.error = f"{name} rejected the request: {await self._connect(keeper)}"
             except OSError:  # TimeoutError is one.
                 keeper.error = f"{name} does not answer."
-            except (Forged, MalformedMessage, msgspec.DecodeError):
+            except Forged, MalformedMessage, msgspec.DecodeError:
                 keeper.error = f"{name} sent forged or damaged data, which was ignored."
                 keeper.failures += 8  # The next attempt would get the same.
             except UnsupportedVersion:

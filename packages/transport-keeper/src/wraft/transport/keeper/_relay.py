@@ -70,7 +70,7 @@ class RelayChannel:
         self._sent = self._received = self._buffered = 0
 
     @property
-    def connection(self) -> "RelayChannel":
+    def connection(self) -> RelayChannel:
         return self
 
     def transmit(self, frame: bytes) -> bool:

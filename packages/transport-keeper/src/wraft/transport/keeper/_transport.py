@@ -253,7 +253,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
             answers = asyncio.as_completed(asked, timeout=self._settings.dead_after)
             for _ in range(len(keepers) // 2 + 1):
                 await next(answers)
-        except (TimeoutError, StopIteration):
+        except TimeoutError, StopIteration:
             raise OperationRefused("too few keepers have answered") from None
         finally:
             for task in asked:
@@ -273,7 +273,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
 
     async def keep(
         self,
-        admin: "Admin",
+        admin: Admin,
         *,
         replace: bool = False,
         by: str = "",
@@ -331,7 +331,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
                 raise OperationRefused(reason) from error
             raise
 
-    def _running(self) -> "_Mesh":
+    def _running(self) -> _Mesh:
         if self._mesh is None or self._mesh.callbacks.stopped:
             raise Stopped("this member is not running")
         return self._mesh

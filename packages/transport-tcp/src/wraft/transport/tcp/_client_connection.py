@@ -37,7 +37,7 @@ class ClientConnection:
         peer: str,
         settings: ConnectionSettings,
         clock: Callable[[], float],
-        on_connected: Callable[["ClientConnection"], None],
+        on_connected: Callable[[ClientConnection], None],
         on_ended: Callable[[str], None],
         token: str = "",
     ) -> None:

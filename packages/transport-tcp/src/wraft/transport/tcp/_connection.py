@@ -38,19 +38,19 @@ _CLOSE_TIMEOUT: Final = 10.0
 class ConnectionOwner(Protocol):
     """Receives the events of a connection."""
 
-    def on_accepted(self, connection: "TlsConnection") -> None:
+    def on_accepted(self, connection: TlsConnection) -> None:
         """A client has connected, and has proved nothing yet."""
 
-    def on_encrypted(self, connection: "TlsConnection") -> None:
+    def on_encrypted(self, connection: TlsConnection) -> None:
         """The TLS handshake is complete."""
 
-    def on_control(self, connection: "TlsConnection", frame: bytes) -> None:
+    def on_control(self, connection: TlsConnection, frame: bytes) -> None:
         """A control frame arrived. May raise `FrameError`."""
 
-    def on_lost(self, connection: "TlsConnection", detail: str) -> None:
+    def on_lost(self, connection: TlsConnection, detail: str) -> None:
         """The connection ended, and not by `close`."""
 
-    def on_released(self, connection: "TlsConnection") -> None:
+    def on_released(self, connection: TlsConnection) -> None:
         """The socket is closed. Always the last call."""
 
 
@@ -156,8 +156,7 @@ class TlsConnection(asyncio.Protocol):
         """Flush, close, and stop reporting events. Idempotent."""
         self._send_held()
         self._end()
-        if not self._transport.is_closing():  # In Python 3.11.2, `abort` fails after a second call.
-            self._transport.close()
+        self._transport.close()
         if self._closing is None and self.buffered():
             # The kernel would wait forever for a suspended peer.
             loop = asyncio.get_running_loop()

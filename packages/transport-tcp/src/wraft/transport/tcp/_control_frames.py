@@ -201,7 +201,7 @@ class Claim:
         try:
             key = Ed25519PublicKey.from_public_bytes(verifier.public_key)
             key.verify(self._signature, self._message)
-        except (InvalidSignature, ValueError):  # Any program can set metadata.
+        except InvalidSignature, ValueError:  # Any program can set metadata.
             return False
         return True
 

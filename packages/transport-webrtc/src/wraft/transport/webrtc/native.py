@@ -88,7 +88,7 @@ class NativeSocket:
         url: str,
         owner: SocketOwner,
         *,
-        on_closing: Callable[["asyncio.Task[None]"], None],
+        on_closing: Callable[[asyncio.Task[None]], None],
     ) -> None:
         self._url = url
         self._owner = owner
@@ -121,7 +121,7 @@ class NativeSocket:
             async with connect_websocket(self._url, close_timeout=_CLOSE_TIMEOUT) as websocket:
                 self._websocket = websocket
                 await self._use(websocket)
-        except (OSError, ValueError, WebSocketException):
+        except OSError, ValueError, WebSocketException:
             pass  # it closed, or could not be opened
         except Exception:
             # Report the end in any case: the mesh tries again only then.

@@ -152,7 +152,7 @@ def _check_not_renamed(state: Any, others: Mapping[Release, Copy]) -> None:
     for app, reference in {copy.app: copy.state for copy in others.values()}.items():
         try:
             exists = app_name_of_class(pkgutil.resolve_name(reference)) == app
-        except (ImportError, AttributeError):
+        except ImportError, AttributeError:
             exists = False
         if not exists:
             check_app_name(app, type(state))
@@ -164,7 +164,7 @@ def _check_name_is_free(kind: type, code: Code, releases: Releases) -> None:
         return
     try:
         other = pkgutil.resolve_name(reference)
-    except (ImportError, AttributeError):
+    except ImportError, AttributeError:
         return  # It was moved or renamed.
     is_same = (inspect.getfile(other), other.__qualname__) == (
         inspect.getfile(kind),

@@ -162,7 +162,7 @@ def _bounds(kind: type, hook: str) -> set[int]:
 def _tree_of(kind: type, hook: str) -> ast.Module | None:
     try:
         return ast.parse(textwrap.dedent(inspect.getsource(getattr(kind, hook))))
-    except (AttributeError, OSError, TypeError, SyntaxError):
+    except AttributeError, OSError, TypeError, SyntaxError:
         return None
 
 

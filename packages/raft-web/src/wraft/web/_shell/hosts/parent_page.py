@@ -244,7 +244,7 @@ def _describe_command(data: bytes) -> tuple[str, str]:
     """Return a command's name, and that name with its first text other than an id."""
     try:
         fields = _decode_command(data)
-    except (msgspec.DecodeError, TypeError):  # A dict with Structs as keys needs its type.
+    except msgspec.DecodeError, TypeError:  # A dict with Structs as keys needs its type.
         fields = None
     if not isinstance(fields, dict):
         return "command", "command"

@@ -176,7 +176,7 @@ def _imports_in(source: bytes) -> Iterator[tuple[str | None, str]]:
     """Yield the module of each absolute import, and a statement that performs it."""
     try:
         nodes = list(ast.walk(ast.parse(source)))
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         return  # for a newer Python: the page downloads what it lacks
     for node in nodes:
         if isinstance(node, ast.Import):
@@ -385,11 +385,7 @@ def _contents(jobs: Sequence[_Job]) -> dict[str, bytes]:
 def _zip(contents: dict[str, bytes]) -> bytes:
     """Return a reproducible zip file."""
     zipped = io.BytesIO()
-    # Python before 3.14 finds a namespace package only by the entry of its folder.
-    folders = {f"{folder}/" for name in contents for folder in PurePosixPath(name).parents[:-1]}
     with zipfile.ZipFile(zipped, "w") as target:
-        for folder in sorted(folders):
-            target.writestr(zipfile.ZipInfo(folder), b"")
         for name, content in contents.items():
             target.writestr(zipfile.ZipInfo(name), content, zipfile.ZIP_DEFLATED)
     return zipped.getvalue()

@@ -109,7 +109,7 @@ def npm_install(folder: Path) -> None:
     """
     npm = shutil.which("npm")
     if npm is None:
-        raise BuildError("npm was not found: install Node.js 18 or newer, which includes it")
+        raise BuildError("npm was not found: install Node.js 26 or newer, which includes it")
     options = ("--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline")
     done = subprocess.run(  # noqa: S603  (npm, with the options above)
         [npm, "ci", *options, "--loglevel=error"],

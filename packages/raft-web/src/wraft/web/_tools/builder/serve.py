@@ -70,7 +70,7 @@ class Site:
     has_keeper: bool = False
     is_keeper_local: bool = False
 
-    async def __call__(self, request: Request) -> AsyncGenerator[bytes, None]:
+    async def __call__(self, request: Request) -> AsyncGenerator[bytes]:
         """Yield the response in pieces."""
         status, headers, body = self._find(request)
         headers["Content-Security-Policy"] = self._frame_policy(request)

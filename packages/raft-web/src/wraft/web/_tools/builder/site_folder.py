@@ -29,7 +29,7 @@ class SiteFolder:
         self._written: set[str] = set()
         try:
             self._before = set(json.loads((folder / MANIFEST).read_text(encoding="utf-8-sig")))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             self._before = set()
             if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):
                 raise BuildError(

@@ -251,7 +251,7 @@ def _digest(*contents: bytes) -> str:
 # --- the server -----------------------------------------------------------------------------------
 
 
-def _answer(site: DevSite, request: Request) -> AsyncGenerator[bytes, None]:
+def _answer(site: DevSite, request: Request) -> AsyncGenerator[bytes]:
     if request.path == "/dev/events":
         return _events(site)
     host = urlsplit(f"//{request.headers.get('Host', '')}")
@@ -260,11 +260,11 @@ def _answer(site: DevSite, request: Request) -> AsyncGenerator[bytes, None]:
     return Site(site.folder, site.files, _HOSTS)(request)
 
 
-async def _redirect(url: str) -> AsyncGenerator[bytes, None]:
+async def _redirect(url: str) -> AsyncGenerator[bytes]:
     yield response_head(HTTPStatus.FOUND, {"Location": url, "Content-Length": "0"})
 
 
-async def _events(site: DevSite) -> AsyncGenerator[bytes, None]:
+async def _events(site: DevSite) -> AsyncGenerator[bytes]:
     """Tell a page about each revision, as server-sent events."""
     yield response_head(HTTPStatus.OK, {"Content-Type": "text/event-stream"})
     known = None
@@ -308,9 +308,7 @@ async def serve_app(
 
 
 @asynccontextmanager
-async def _serve_view(
-    app: App, page_port: int, say: Callable[[str], None]
-) -> AsyncGenerator[str, None]:
+async def _serve_view(app: App, page_port: int, say: Callable[[str], None]) -> AsyncGenerator[str]:
     """Run the app's Vite, and yield its origin. Through npm, no signal would reach it."""
     prepare_view(app, say)
     pages = (f"http://{name}:{page_port}".removesuffix(":80") for name in (*_HOSTS, "localhost"))
@@ -328,7 +326,7 @@ async def _serve_view(
                 break
             await asyncio.sleep(_POLL_INTERVAL)
         else:
-            raise BuildError("Vite did not start. It needs Node.js 20.19 or newer, and `npm ci`")
+            raise BuildError("Vite did not start. It needs Node.js 26 or newer, and `npm ci`")
         yield f"http://{host}:{port}"
     finally:
         with suppress(ProcessLookupError):

@@ -43,7 +43,7 @@ class NativeConnection:
         session: WebRTCSession,
         ice_servers: Sequence[IceServer],
         *,
-        on_closing: Callable[["asyncio.Task[None]"], None],
+        on_closing: Callable[[asyncio.Task[None]], None],
     ) -> None:
         self._session = session
         self._steps: deque[Callable[[], Awaitable[None]]] = deque()

@@ -94,7 +94,7 @@ class CorrectedAssociation(RTCSctpTransport):
     async def _send_chunk(self, chunk: Chunk, verification_tag: int | None = None) -> None:
         try:
             await super()._send_chunk(chunk, verification_tag)
-        except (ConnectionError, SSL.Error):
+        except ConnectionError, SSL.Error:
             # Treat the packet as lost. aiortc would let the error escape from a task, and the end
             # of the connection is reported elsewhere. DTLS raises its own error between its
             # shutdown and the change of its state.
@@ -144,7 +144,7 @@ class IceChecks:
         self._timer: asyncio.TimerHandle | None = None
 
     @classmethod
-    def of(cls, association: RTCSctpTransport) -> "IceChecks":
+    def of(cls, association: RTCSctpTransport) -> IceChecks:
         """Make the object for the connection that an association uses."""
         return cls(association.transport.transport._connection)
 

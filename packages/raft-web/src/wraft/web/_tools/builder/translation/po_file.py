@@ -256,7 +256,7 @@ def _usual_plural(tag: str) -> tuple[int, str]:
 def _is_plural_rule(expression: str, count: int) -> bool:
     try:
         rule = c2py(expression)
-    except (ValueError, SyntaxError):
+    except ValueError, SyntaxError:
         return False
     return not _UNSAFE_DIVISION.search(expression) and all(0 <= rule(n) < count for n in COUNTS)
 

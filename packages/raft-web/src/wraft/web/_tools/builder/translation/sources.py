@@ -30,8 +30,6 @@ class Source:
             tree = ast.parse(content)
         except SyntaxError as error:
             raise BuildError(f"{path}, line {error.lineno or 1}: {error.msg}") from None
-        except ValueError as error:  # Python 3.11 reports a null byte this way.
-            raise BuildError(f"{path}: {error}") from None
         self.tree = tree
         self.nodes = list(ast.walk(tree))
         self.lines = decode_source(content).split("\n")
