@@ -123,8 +123,8 @@ async def test_a_closed_connection_raises_nothing(
         end.sctp._sent_queue[0]._retransmit = True
         end.error = error
     with pytest.raises(type(error)):
-        await stock.sctp._transmit()
-    await corrected.sctp._transmit()
+        await stock.sctp._transmit(now=0)
+    await corrected.sctp._transmit(now=0)
     assert corrected.sctp._sent_queue[0]._sent_count == 2
 
 

@@ -7,8 +7,8 @@ silently stop working if it overrides a method that is no longer called.
 from pkgutil import resolve_name
 from typing import Final
 
-_DOWNGRADE: Final = 'pip install "aiortc<=1.18.1" "aioice<=0.15.1"'
-"""Installs the newest versions that we have tested."""
+_DOWNGRADE: Final = 'pip install "aiortc==1.18.2" "aioice==0.15.2"'
+"""Installs the versions that we have tested."""
 
 _INTERNALS: Final = {
     "aiortc.rtcdtlstransport": ["SSL"],

@@ -6,10 +6,11 @@ the process are not affected. List each internal name that a correction needs in
 
 import asyncio
 import socket
-from collections.abc import Callable, Iterable
+import time
+from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
-from typing import Any, Self
+from typing import Any
 
 from aioice import stun
 from aiortc import RTCDataChannel, RTCPeerConnection
@@ -51,8 +52,9 @@ class CorrectedAssociation(RTCSctpTransport):
         #
         # No upstream issue is known. Remove when aiortc can send while the event loop is blocked,
         # or when a member no longer blocks it.
+        now = time.monotonic()
         with suppress(StopIteration):
-            self._data_channel_flush().send(None)
+            self._data_channel_flush(now=now).send(None)
         if not self._outbound_queue:
             return
         loop = asyncio.get_running_loop()
@@ -65,7 +67,7 @@ class CorrectedAssociation(RTCSctpTransport):
             window, self._cwnd = self._cwnd, MAX_IN_FLIGHT
             for step in self._transmit, self._data_channel_flush:
                 with suppress(StopIteration):
-                    step().send(None)
+                    step(now=now).send(None)
             self._cwnd = window
 
     async def _receive_sack_chunk(self, chunk: SackChunk) -> None:
@@ -198,11 +200,6 @@ class SizeLimit(list[Any]):
         protocol.datagram_received = receive_unless_oversized
         super().append(protocol)
 
-    def __iadd__(self, protocols: Iterable[Any]) -> Self:  # type: ignore[misc]  # as in `list`
-        for protocol in protocols:
-            self.append(protocol)
-        return self
-
 
 class DatagramFilter:
     """Admits only STUN and DTLS from the peer's addresses, and only valid STUN from others.
@@ -213,7 +210,7 @@ class DatagramFilter:
     Make it when the connection has its sockets, and before the peer learns their addresses.
 
     No upstream issue is known. Remove when aiortc ignores empty and oversized datagrams, and aioice
-    limits its candidate pairs and drops data from unverified addresses (0.15.1 drops it only from
+    limits its candidate pairs and drops data from unverified addresses (0.15.2 drops it only from
     unpaired ones).
     """
 
