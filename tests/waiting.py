@@ -3,20 +3,18 @@
 import inspect
 import time
 from collections.abc import Awaitable, Callable
-from typing import TypeVar, overload
+from typing import overload
 
 import anyio
-
-T = TypeVar("T")
 
 TIMEOUT = 90.0
 """Seconds after which a condition has failed, even on a busy machine."""
 
 
 @overload
-async def eventually(condition: Callable[[], Awaitable[T | None]], what: str = "") -> T: ...
+async def eventually[T](condition: Callable[[], Awaitable[T | None]], what: str = "") -> T: ...
 @overload
-async def eventually(condition: Callable[[], T | None], what: str = "") -> T: ...
+async def eventually[T](condition: Callable[[], T | None], what: str = "") -> T: ...
 async def eventually(condition: Callable[[], object], what: str = "") -> object:
     """Wait until `condition` returns a true value, or an awaitable of one, and return it."""
     __tracebackhide__ = True
@@ -31,7 +29,7 @@ async def eventually(condition: Callable[[], object], what: str = "") -> object:
     raise AssertionError(f"timed out: {what or 'the condition stayed false'}")
 
 
-def wait_until(
+def wait_until[T](
     condition: Callable[[], T | None],
     what: str | Callable[[], str] = "",
     *,

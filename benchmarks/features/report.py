@@ -40,7 +40,7 @@ def _cells(row: Row, versions: Sequence[str], samples: Samples, sizes: Sizes) ->
         shown = peers[:1] if peer.is_etcd else peers
         peer_cell = f"{peer.title}: {'; '.join(map(_spread, shown))}"
     cells = [f"{row.title.format(**asdict(sizes))}, {row.unit.name}", *map(_spread, ours)]
-    cells += [peer_cell, *map(_ratio, ours, peers)]
+    cells += [peer_cell, *map(_ratio, ours, peers, strict=False)]
     if BEFORE in versions:
         cells.append(_ratio(figures(AFTER, row.name), figures(BEFORE, row.name)))
     return cells

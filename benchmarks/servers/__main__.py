@@ -176,7 +176,7 @@ async def _compare_at_size(plan: Plan, keys: int, data: Path, rounds: Rounds) ->
             await run_round("256 reads", plan.load("256 reads"))
         before = await ours.snapshots()
         for done in count():
-            if done >= plan.rounds and all(map(gt, await ours.snapshots(), before)):
+            if done >= plan.rounds and all(map(gt, await ours.snapshots(), before, strict=False)):
                 break
             await run_round("256 writes", plan.load("256 writes"))
 

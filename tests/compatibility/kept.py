@@ -35,7 +35,7 @@ def extends(new: Any, old: Any) -> bool:
     An earlier version ignores such fields, so it reads `new` as it reads `old`.
     """
     if isinstance(old, list) and isinstance(new, list):
-        return len(new) >= len(old) and all(map(extends, new, old))
+        return len(new) >= len(old) and all(map(extends, new, old, strict=False))
     if isinstance(old, dict) and isinstance(new, dict):
         return all(name in new and extends(new[name], old[name]) for name in old)
     return bool(new == old)

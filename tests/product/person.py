@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager, suppress
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from tests.product.oracle import (
     BrokenPromise,
@@ -25,7 +25,6 @@ from wraft.transport.common.cluster_key import durability_of
 if TYPE_CHECKING:
     from tests.product.story import Story
 
-T = TypeVar("T")
 
 GLANCE = 0.06
 """Seconds between two actions of one step."""
@@ -38,7 +37,7 @@ class Unavailable(Exception):
     """The page does not offer the next action, so the step ends."""
 
 
-def pick(choices: Sequence[T], number: int) -> T:
+def pick[T](choices: Sequence[T], number: int) -> T:
     """Count from the end, because the newest items are the likeliest to be in flight."""
     if not choices:
         raise Unavailable

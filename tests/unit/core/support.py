@@ -5,7 +5,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from math import inf
 from random import Random
-from typing import TypeVar
 from zlib import crc32
 
 import pytest
@@ -19,8 +18,6 @@ from wraft.core._consensus.state import Leadership
 from wraft.core._types import COMMAND, CONFIGURATION, Entry, Index, Term
 from wraft.core._wire.messages import AppendEntries, AppendReply, Message, RequestVote, VoteReply
 from wraft.core._wire.records import RECORD_VERSION, Incarnation
-
-M = TypeVar("M", bound=Message)
 
 ABC = Configuration.of("abc")
 
@@ -180,12 +177,12 @@ class Member:
         return self.receive(peer, AppendReply(self.raft.term, True, match))
 
 
-def sent(out: Output, kind: type[M]) -> list[M]:
+def sent[M: Message](out: Output, kind: type[M]) -> list[M]:
     """Return the messages of one kind in an output."""
     return [send.message for send in out.sends if isinstance(send.message, kind)]
 
 
-def only(out: Output, kind: type[M]) -> M:
+def only[M: Message](out: Output, kind: type[M]) -> M:
     """Return the message of an output, which must have one message, of this kind."""
     assert len(out.sends) == 1
     (message,) = sent(out, kind)

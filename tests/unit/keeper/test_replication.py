@@ -288,7 +288,9 @@ class Leaders:
 
     async def progress(self):
         before = [*self.acknowledged]
-        await eventually(lambda: all(map(int.__gt__, self.acknowledged, before)), "progress")
+        await eventually(
+            lambda: all(map(int.__gt__, self.acknowledged, before, strict=False)), "progress"
+        )
 
     async def write(self, room):
         keeper_id = None

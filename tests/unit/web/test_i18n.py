@@ -90,7 +90,7 @@ def test_the_values_that_are_found_give_the_text_again() -> None:
     for _round in range(2000):
         names = "xyz"[: rng.randrange(4)]
         literals = [word().replace("{", "{{").replace("}", "}}") for _name in f"{names}."]
-        template = literals[0] + "".join(map("{{{}}}{}".format, names, literals[1:]))
+        template = literals[0] + "".join(map("{{{}}}{}".format, names, literals[1:], strict=False))
         text = template.format_map({name: word() for name in names})
         values = values_in(text, template)
         assert values is not None

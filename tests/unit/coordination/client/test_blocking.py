@@ -20,7 +20,7 @@ pytestmark = pytest.mark.real_clock
 T = TypeVar("T")
 
 
-async def in_thread(program: Callable[[BlockingCluster], T]) -> T:
+async def in_thread[T](program: Callable[[BlockingCluster], T]) -> T:
     """Run a program in another thread than its member."""
     async with member() as node:
         return await asyncio.to_thread(program, BlockingCluster(node))

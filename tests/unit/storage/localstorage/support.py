@@ -1,15 +1,13 @@
 """Helpers of the tests of wraft.storage.localstorage."""
 
 from collections.abc import Coroutine
-from typing import Any, TypeVar
+from typing import Any
 
 from tests.fakes.indexeddb import FakeJsError
 from tests.fakes.localstorage import FakeArea
 from wraft.storage.indexeddb.unstable import journal_prefix
 from wraft.storage.localstorage._journal import LocalJournal
 from wraft.storage.localstorage._unsynced import UnsyncedJournal
-
-T = TypeVar("T")
 
 APP = "todo"
 CLUSTER = "0123456789abcdef"
@@ -19,7 +17,7 @@ OTHER_MEMBER = "00000000000000bb"
 PREFIX = journal_prefix(APP, CLUSTER, MEMBER)
 
 
-def run(coroutine: Coroutine[Any, Any, T]) -> T:
+def run[T](coroutine: Coroutine[Any, Any, T]) -> T:
     """Return the result of a coroutine that must not wait."""
     try:
         coroutine.send(None)

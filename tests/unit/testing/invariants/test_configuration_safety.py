@@ -31,7 +31,7 @@ def with_log(*configurations: Configuration) -> ConfigurationSafety:
     """ "a" has these configurations in its log."""
     invariant = ConfigurationSafety()
     invariant.started(FakeMember(), durable("a"))
-    invariant.stepped(FakeMember(), wrote(*map(change, range(1, 9), configurations)))
+    invariant.stepped(FakeMember(), wrote(*map(change, range(1, 9), configurations, strict=False)))
     return invariant
 
 

@@ -178,7 +178,7 @@ def _is_permanent(error: RaftError) -> bool:
     return isinstance(error, Stopped | PermissionDenied)
 
 
-def _in_background(work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+def _in_background[T](work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
     task = asyncio.create_task(work)
     _background_tasks.add(task)
     task.add_done_callback(_background_tasks.discard)

@@ -219,7 +219,7 @@ class GroupCommit:
         return RejectionError("unavailable", _UNAVAILABLE)
 
 
-def _attempt(job: Job[T], transaction: Transaction) -> T | RejectionError:
+def _attempt[T](job: Job[T], transaction: Transaction) -> T | RejectionError:
     try:
         return job.work(transaction)
     except RejectionError as refusal:

@@ -307,7 +307,7 @@ class Host(Generic[S_co]):
         return self._replica.undo_changes()
 
 
-def _call_logged(name: str, callback: Callable[[T], None], argument: T) -> None:
+def _call_logged[T](name: str, callback: Callable[[T], None], argument: T) -> None:
     try:
         callback(argument)
     except Exception:  # noqa: BLE001 - the user's code; the member must not stop for it

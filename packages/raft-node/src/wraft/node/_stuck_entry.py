@@ -15,12 +15,10 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 from wraft.node._data_directory import APPLYING
 from wraft.node._errors import ExitCode, RequestFailed
-
-T = TypeVar("T")
 
 STUCK_AFTER: Final = 1.0
 """Seconds in one command after which its entry counts as stuck. It is only reported."""
@@ -53,7 +51,7 @@ class StuckEntry(RequestFailed):
         super().__init__(ExitCode.NOT_RUNNING, "StuckEntry", f"{self.problem} {self.advice}")
 
 
-def call_between_entries(directory: Path, request: Callable[[], T]) -> T:
+def call_between_entries[T](directory: Path, request: Callable[[], T]) -> T:
     """Make a read-only request when this directory's member is not applying an entry.
 
     The member may begin another long entry before it sees the request. The request is then

@@ -17,7 +17,6 @@ from concurrent.futures import ProcessPoolExecutor
 from functools import partial
 from os import cpu_count
 from time import monotonic
-from typing import TypeVar
 
 from msgspec import Struct, field
 
@@ -136,7 +135,6 @@ def run_seeds(order: Order, seeds: Sequence[int]) -> Result:
 
 # --- reducing a failure ---------------------------------------------------------------------------
 
-Item = TypeVar("Item")
 
 ATTEMPTS = 600
 """The maximum number of histories to run for one failure."""
@@ -205,7 +203,9 @@ def _schedule(trace: Sequence[str]) -> Sequence[str]:
     return selected
 
 
-def minimize(items: Sequence[Item], holds: Callable[[Sequence[Item]], bool]) -> Sequence[Item]:
+def minimize[Item](
+    items: Sequence[Item], holds: Callable[[Sequence[Item]], bool]
+) -> Sequence[Item]:
     """Return a subset of `items` that satisfies `holds`, but not if any item is removed.
 
     `holds` must be true for `items` as a whole. If it starts returning False because of a
@@ -222,7 +222,7 @@ def minimize(items: Sequence[Item], holds: Callable[[Sequence[Item]], bool]) -> 
     return items
 
 
-def _leave_out(
+def _leave_out[Item](
     items: Sequence[Item], size: int, holds: Callable[[Sequence[Item]], bool]
 ) -> tuple[Sequence[Item], bool]:
     """Leave out each run of `size` items that is not needed, starting with the last one."""

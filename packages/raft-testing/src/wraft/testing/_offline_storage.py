@@ -5,15 +5,13 @@ Records are durable immediately, so the coroutines of `wraft.core._journal` neve
 
 from collections.abc import Callable, Coroutine
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import Any
 
 from wraft.core import NodeId
 from wraft.core._consensus.log import Restored
 from wraft.core._journal.startup import record_start
 from wraft.core.interfaces import Journal
 from wraft.core.recovery import NewCluster, force_new_cluster
-
-T = TypeVar("T")
 
 
 @dataclass
@@ -70,7 +68,7 @@ def count_start(storage: OfflineStorage, restored: Restored, nonce: str) -> None
     _run(record_start(storage, restored, nonce))
 
 
-def _run(coroutine: Coroutine[Any, Any, T]) -> T:
+def _run[T](coroutine: Coroutine[Any, Any, T]) -> T:
     try:
         coroutine.send(None)
     except StopIteration as end:

@@ -17,7 +17,6 @@ if TYPE_CHECKING:
     from wraft.web.app import JsElement
     from wraft.web.html import Child
 
-T = TypeVar("T")
 T_co = TypeVar("T_co", covariant=True)
 
 
@@ -70,7 +69,7 @@ class JoinedRoom(Room[T_co], Protocol[T_co]):
         """
 
 
-async def join(
+async def join[T](
     make_state: Callable[[], T],
     *,
     introducer: str | Sequence[str],

@@ -58,7 +58,7 @@ from contextlib import suppress
 from decimal import Decimal
 from enum import Enum
 from functools import cache, wraps
-from typing import Any, Final, NamedTuple, ParamSpec, Protocol, TypeAlias
+from typing import Any, Final, NamedTuple, Protocol, TypeAlias
 from weakref import WeakValueDictionary
 
 import msgspec
@@ -67,7 +67,6 @@ from wraft.web._i18n.formats import value_text
 from wraft.web._i18n.language import current
 from wraft.web._i18n.numbers import editable_text, is_typed_in
 
-P = ParamSpec("P")
 Text: TypeAlias = str | int | float | Decimal | datetime.date | datetime.time
 """A value that is shown as text."""
 
@@ -223,7 +222,7 @@ class with_event(NamedTuple):  # noqa: N801  (used like a function, as `functool
     handler: Callable[[Any], object]
 
 
-def memo(render: Callable[P, Element]) -> Callable[P, Element]:
+def memo[**P](render: Callable[P, Element]) -> Callable[P, Element]:
     """Decorate a function so that equal arguments reuse its element while that is on the page.
 
     A reused element with a `key` is not redrawn. The arguments must be hashable, and must include

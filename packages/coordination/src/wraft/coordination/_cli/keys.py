@@ -1,7 +1,7 @@
 """`wraft put`, `get` and `delete`: the key/value store of the State `coordination`."""
 
 import asyncio
-from typing import Final, TypeVar
+from typing import Final
 
 import click
 import msgspec
@@ -20,8 +20,6 @@ from wraft.node.cli import (
     write_json,
     write_line,
 )
-
-T = TypeVar("T")
 
 _ESCAPES: Final = str.maketrans({"\\": r"\\", "\t": r"\t", "\n": r"\n", "\r": r"\r", "\0": r"\0"})
 """The escapes of jq's `@tsv`, so that a key or value cannot be mistaken for another line."""
@@ -72,7 +70,7 @@ def get(options: Options, key: str, *, prefix: bool) -> ExitCode:
     return ExitCode.NO_SUCH_KEY if entry.value is None else ExitCode.DONE
 
 
-async def _read(options: Options, query: Query[Coordination, T]) -> T:
+async def _read[T](options: Options, query: Query[Coordination, T]) -> T:
     async with make_client(Coordination, options) as client:
         return await client.read(query)
 

@@ -490,7 +490,7 @@ class Node(Generic[S_co]):
             raise
         if isinstance(answer, RaftError):
             raise driver.requests.explain(answer)
-        return list(map(machine.codec.result_or_error, answer, commands))
+        return list(map(machine.codec.result_or_error, answer, commands, strict=False))
 
     # --- reads ---------------------------------------------------------------------------------
 

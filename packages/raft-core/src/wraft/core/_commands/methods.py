@@ -495,7 +495,7 @@ class QueryMethod(Method, Generic[P, R]):
 
 
 @overload
-def command(method: F, /) -> CommandMethod[F]: ...
+def command[F: Callable[..., Any]](method: F, /) -> CommandMethod[F]: ...
 @overload
 def command(
     *, optimistic: bool = True, timer_only: bool = False
@@ -530,7 +530,7 @@ def command(method: Any = None, /, **options: Any) -> Any:
     return CommandMethod(method, **options)
 
 
-def query(method: Callable[Concatenate[Any, P], R], /) -> QueryMethod[P, R]:
+def query[**P, R](method: Callable[Concatenate[Any, P], R], /) -> QueryMethod[P, R]:
     """Declare a method of a State as a query, which clients may call.
 
     For example::
@@ -547,7 +547,7 @@ def query(method: Callable[Concatenate[Any, P], R], /) -> QueryMethod[P, R]:
     return QueryMethod(method)
 
 
-def is_call(value: object, method: Callable[..., Call[S, R]], /) -> TypeGuard[Call[S, R]]:
+def is_call[S, R](value: object, method: Callable[..., Call[S, R]], /) -> TypeGuard[Call[S, R]]:
     """Whether `value` is a call of this command: `is_call(change.command, Table.play)`.
 
     Use it to tell apart the commands in `Node.observe_applied` and `Room.changes`. A call has

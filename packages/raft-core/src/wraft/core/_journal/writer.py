@@ -6,7 +6,7 @@ the storage fills up and a restart has more entries to replay.
 
 from collections.abc import Callable
 from math import ceil
-from typing import Final, Protocol, TypeAlias, TypeVar, runtime_checkable
+from typing import Final, Protocol, TypeAlias, runtime_checkable
 from zlib import crc32
 
 from wraft.core._config import SNAPSHOT_BYTES, TRAILING_BYTES, Config
@@ -19,8 +19,6 @@ from wraft.core._values import Digest
 from wraft.core._wire.records import DigestRecord, Incarnation, encode_record
 from wraft.core.errors import StorageFailed
 from wraft.core.interfaces import BoundedStorage
-
-T = TypeVar("T")
 
 Done: TypeAlias = Callable[[Exception | None], None]
 
@@ -251,7 +249,7 @@ class Compaction:
         )
 
 
-def _ask(method: Callable[..., T], *arguments: object) -> T:
+def _ask[T](method: Callable[..., T], *arguments: object) -> T:
     """Call a method of a `BoundedStorage`."""
     try:
         return method(*arguments)

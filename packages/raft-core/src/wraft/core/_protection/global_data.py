@@ -162,12 +162,12 @@ class References:
     def have_grown(self) -> bool:
         """Whether one of them has more references than at the start."""
         counts = list(map(sys.getrefcount, self._objects))
-        return counts != self._counts and any(map(gt, counts, self._counts))
+        return counts != self._counts and any(map(gt, counts, self._counts, strict=False))
 
     def grown(self) -> list[object]:
         """Return those that have. The result holds references too."""
         counts = list(map(sys.getrefcount, self._objects))
-        return list(compress(self._objects, map(gt, counts, self._counts)))
+        return list(compress(self._objects, map(gt, counts, self._counts, strict=False)))
 
     def select(self, ids: set[int]) -> list[object]:
         """Return those with these ids."""

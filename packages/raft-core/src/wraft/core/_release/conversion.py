@@ -85,7 +85,15 @@ class Converter:
         if not self._has_other_defaults(version):
             return True
         ours = self._own_codec.commands.decode_all(commands)
-        return not any(map(relies_on_changed_default, commands, map(type, ours), map(type, theirs)))
+        return not any(
+            map(
+                relies_on_changed_default,
+                commands,
+                map(type, ours),
+                map(type, theirs),
+                strict=False,
+            )
+        )
 
     def _compare_defaults(self, version: int) -> bool:
         codec = self._codec_of(version)

@@ -13,7 +13,7 @@ from contextlib import suppress
 from copy import copy, deepcopy
 from itertools import chain, islice, repeat
 from operator import attrgetter
-from typing import Any, Final, TypeVar, cast
+from typing import Any, Final, cast
 
 from msgspec import Struct
 
@@ -31,14 +31,12 @@ from wraft.core._values.structure import (
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core.interfaces import SnapshotState
 
-T = TypeVar("T")
-
 _SLICE: Final = 2048
 _LONG: Final = 100_000
 """C code needs a few milliseconds for this many items."""
 
 
-def copy_of(value: T, on_progress: Callable[[], None] = lambda: None) -> T:
+def copy_of[T](value: T, on_progress: Callable[[], None] = lambda: None) -> T:
     """Return a deep copy, which for ordinary data is up to 30 times as fast as `deepcopy`.
 
     As in a snapshot, an object that occurs twice becomes two. Parts that Python cannot copy, such
@@ -54,7 +52,7 @@ def copy_of(value: T, on_progress: Callable[[], None] = lambda: None) -> T:
         return MsgpackDecoder(type(value)).decode(encode(value))
 
 
-def copy_result(result: T) -> T:
+def copy_result[T](result: T) -> T:
     """Like `copy_of`, but also evaluate a generator or a similar lazy view of a State."""
     if type(result) not in SIMPLE and isinstance(result, Iterator):
         return cast("T", iter(copy_of(list(result))))
@@ -78,7 +76,7 @@ def shallow_copier(kind: Any) -> Callable[[Any], Any]:
     return kind.__copy__ if issubclass(kind, Struct) else _copy_instance
 
 
-def metered(items: Collection[T], on_progress: Callable[[], None]) -> Iterator[T]:
+def metered[T](items: Collection[T], on_progress: Callable[[], None]) -> Iterator[T]:
     """Iterate with progress reports, even if a single call of C code consumes all items."""
     rest = iter(items)
 

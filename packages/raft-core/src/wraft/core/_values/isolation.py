@@ -10,21 +10,19 @@ from collections.abc import Callable
 from contextvars import Context
 from functools import cache
 from operator import attrgetter
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from msgspec import inspect
 
 from wraft.core._values.annotations import types_in
 from wraft.core.errors import InvalidState
 
-T = TypeVar("T")
-
 _settings: Final = attrgetter("prec", "rounding", "Emin", "Emax", "clamp", "traps")
 _TRAPS: Final = [decimal.InvalidOperation, decimal.DivisionByZero, decimal.Overflow]
 _STANDARD: Final = decimal.Context(28, decimal.ROUND_HALF_EVEN, -999_999, 999_999, 1, 0, [], _TRAPS)
 
 
-def isolated(kind: type, function: Callable[..., T]) -> Callable[..., T]:
+def isolated[T](kind: type, function: Callable[..., T]) -> Callable[..., T]:
     """Wrap a function that runs code of this State class. Each call gets a new context."""
     declared = getattr(kind, "decimal_context", None)
     if declared is None:

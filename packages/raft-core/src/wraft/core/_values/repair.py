@@ -208,7 +208,7 @@ class _Repair:
             return False
         if self._can_keep_columns(chain(*targets), chain(*sources)):
             return True
-        ordered = chain.from_iterable(map(self._in_order_of, sources, targets))
+        ordered = chain.from_iterable(map(self._in_order_of, sources, targets, strict=False))
         return self._can_keep_columns(ordered, chain(*sources))
 
     def _in_order_of(self, source: set[Any], target: set[Any]) -> Iterator[Any]:
@@ -225,7 +225,7 @@ class _Repair:
 def _can_keep_scalars(kind: type, targets: list[Any], sources: list[Any]) -> bool:
     if kind in _EXACT_EQUALITY:
         return targets == sources
-    if all(map(is_, targets, sources)):
+    if all(map(is_, targets, sources, strict=False)):
         return True
     if kind is float:  # NaN is not equal to itself, and -0.0 is equal to 0.0.
         return encode(targets) == encode(sources)

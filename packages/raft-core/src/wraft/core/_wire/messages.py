@@ -6,7 +6,7 @@ message does not name its sender: the transport knows it, and a peer could lie.
 """
 
 from collections.abc import Sequence
-from typing import Annotated, Final, Literal, Protocol, TypeAlias, TypeVar, final
+from typing import Annotated, Final, Literal, Protocol, TypeAlias, final
 
 from msgspec import Meta, Struct
 
@@ -620,9 +620,6 @@ class Item(Protocol):
     def data(self) -> bytes: ...
 
 
-T = TypeVar("T", bound=Item)
-
-
 def fitting(items: Sequence[Item], limit: int) -> int:
     """Return how many leading items fit in `limit` bytes, but at least 1."""
     size = 0
@@ -633,7 +630,7 @@ def fitting(items: Sequence[Item], limit: int) -> int:
     return len(items)
 
 
-def batches(items: Sequence[T], limit: int) -> list[tuple[T, ...]]:
+def batches[T: Item](items: Sequence[T], limit: int) -> list[tuple[T, ...]]:
     """Return the items in order, in groups of at most `limit` bytes."""
     if len(items) == 1:
         return [tuple(items)]

@@ -389,4 +389,4 @@ def format_table(rows: Iterable[Sequence[str]]) -> list[str]:
     """Return aligned lines. Control characters are escaped, so no cell can hide another."""
     cells = [tuple(map(printable, row)) for row in rows]
     widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
-    return ["  ".join(map(str.ljust, row, widths)).rstrip() for row in cells]
+    return ["  ".join(map(str.ljust, row, widths, strict=False)).rstrip() for row in cells]

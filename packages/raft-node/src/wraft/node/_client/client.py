@@ -322,7 +322,7 @@ class Client(Generic[S_co]):
             raise self._explained(error) from None
         if outcomes:
             _check_permission(outcomes[0])
-        return [*map(self._codec.result_or_error, outcomes, commands)]
+        return [*map(self._codec.result_or_error, outcomes, commands, strict=False)]
 
     def _explained(self, error: RaftError) -> RaftError:
         if self._is_served:

@@ -26,7 +26,7 @@ _EXTRA_TIMEOUT: Final = 10.0
 _SILENT: Final = "no response in time, the member is frozen or overloaded"
 
 
-def call_member(connector: Connector, request: Request[T], *, seconds: float | None = None) -> T:
+def call_member[T](connector: Connector, request: Request[T], *, seconds: float | None = None) -> T:
     """Connect, send one request, and return its result. Raises the errors of `CommandConnection`.
 
     :param seconds: the overall timeout
@@ -103,7 +103,7 @@ class CommandConnection:
         self._received.put_nowait(ConnectionError(reason))
 
 
-def _decode_result(request: Request[T], data: bytes) -> T:
+def _decode_result[T](request: Request[T], data: bytes) -> T:
     result: T = MsgpackDecoder(request.result_type()).decode(data)
     return result
 

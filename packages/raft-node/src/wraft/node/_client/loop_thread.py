@@ -12,14 +12,12 @@ from collections.abc import (
 )
 from contextlib import AbstractAsyncContextManager, suppress
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from wraft.core.unstable import (
     Latch,
     active_gevent,
 )
-
-T = TypeVar("T")
 
 
 class LoopThread:
@@ -89,7 +87,7 @@ class LoopThread:
             await end.wait()
 
 
-def call_cancellable(
+def call_cancellable[T](
     call: Callable[[Callable[[], Coroutine[Any, Any, T]]], T],
     start: Callable[[], Coroutine[Any, Any, T]],
 ) -> T:

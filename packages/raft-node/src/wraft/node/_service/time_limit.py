@@ -65,7 +65,7 @@ def keep_signal() -> Iterator[None]:
         _restore(signal.SIG_DFL)
 
 
-def call_with_time_limit(work: Callable[[], T], seconds: float) -> T:
+def call_with_time_limit[T](work: Callable[[], T], seconds: float) -> T:
     """Return `work()`. There is no limit on Windows, or outside the main thread.
 
     :raises TimeLimitExceeded: it has used `seconds` of processor time. A call of C code, such as
@@ -92,7 +92,7 @@ def _restore(handler: Callable[..., object] | int | None) -> None:
     signal.signal(signal.SIGVTALRM, handler)
 
 
-def call_untimed(work: Callable[[], T]) -> T:
+def call_untimed[T](work: Callable[[], T]) -> T:
     """Return `work()`, whose time does not count towards the enclosing `call_with_time_limit`."""
     if not _can_borrow_signal():
         return work()

@@ -9,13 +9,11 @@ from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager, suppress
 from traceback import walk_stack
 from types import FrameType
-from typing import Any, TypeVar
+from typing import Any
 
 import anyio
 
 from wraft.testing.conformance._waiting import turns, until
-
-T = TypeVar("T")
 
 _MIN_ALARM = 2.0
 """Seconds. A busy machine can suspend a correct call for longer than a short timeout."""
@@ -82,7 +80,7 @@ def interrupted_after(seconds: float, name: str) -> Iterator[None]:
         raise errors[0]
 
 
-async def returned(call: Awaitable[T], name: str, seconds: float) -> T:
+async def returned[T](call: Awaitable[T], name: str, seconds: float) -> T:
     """Await the call `name`.
 
     :raises AssertionError: it did not return in time

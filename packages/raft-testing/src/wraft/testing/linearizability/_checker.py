@@ -313,7 +313,7 @@ class Verdict(Struct, frozen=True):
         )
 
 
-def check(
+def check[S, Input, Output](
     model: Model[S, Input, Output],
     operations: Iterable[Operation[Input, Output]],
     *,
@@ -346,7 +346,7 @@ def check(
     return gave_up or Verdict(Result.LINEARIZABLE, explored)
 
 
-def _smallest_failure(
+def _smallest_failure[S, Input, Output](
     model: Model[S, Input, Output],
     operations: Sequence[Operation[Input, Output]],
     failed: Search[S, Input, Output],

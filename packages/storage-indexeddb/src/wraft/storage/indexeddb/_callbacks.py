@@ -2,18 +2,15 @@
 
 import asyncio
 from collections.abc import Callable, Iterable
-from typing import TypeVar
-
-T = TypeVar("T")
 
 
-def resolve(future: asyncio.Future[T], result: T) -> None:
+def resolve[T](future: asyncio.Future[T], result: T) -> None:
     """Set a future's result, unless it already has one or was cancelled."""
     if not future.done():
         future.set_result(result)
 
 
-def call_each(callbacks: Iterable[Callable[[T], object]], argument: T) -> None:
+def call_each[T](callbacks: Iterable[Callable[[T], object]], argument: T) -> None:
     """Call each callback. Exceptions go to the event loop, so that they cannot stop the storage."""
     for callback in callbacks:
         try:

@@ -9,10 +9,7 @@ import logging
 import sys
 from collections.abc import Callable
 from threading import Lock, get_ident
-from typing import Any, Final, ParamSpec, TypeVar
-
-P = ParamSpec("P")
-T = TypeVar("T")
+from typing import Any, Final
 
 _lock: Final = Lock()
 _muted_threads: Final[list[int]] = []
@@ -20,7 +17,7 @@ _replaced: Final[list[tuple[object, str, object, object]]] = []
 """The owner, name, original and replacement of each attribute, while any thread is muted."""
 
 
-def muted(function: Callable[P, T]) -> Callable[P, T]:
+def muted[**P, T](function: Callable[P, T]) -> Callable[P, T]:
     """Return a function like this one, in which `print`, logging and breakpoints do nothing."""
 
     def run(*args: P.args, **kwargs: P.kwargs) -> T:
