@@ -8,6 +8,8 @@ Clients affect each other only through queues that never block, so a slow client
 concerns only its own connection.
 """
 
+from __future__ import annotations
+
 import asyncio
 import contextlib
 import copy

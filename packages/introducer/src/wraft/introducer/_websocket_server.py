@@ -1,5 +1,7 @@
 """Starts and stops the server. `_clients.py` handles the connections."""
 
+from __future__ import annotations
+
 import asyncio
 import contextlib
 import http

@@ -1,5 +1,7 @@
 """`Node`, the main entry point: a cluster member that runs on an asyncio event loop."""
 
+from __future__ import annotations
+
 import asyncio
 import logging
 import time

@@ -3,6 +3,8 @@
 The rules are in docs/reference/security.md. Anything without a rule is denied.
 """
 
+from __future__ import annotations
+
 from typing import TYPE_CHECKING, Final
 
 from msgspec import Struct

@@ -4,6 +4,8 @@ Each member judges expiry by its own wall clock. `Node.now` never goes backwards
 let a single wrong clock expire tokens permanently.
 """
 
+from __future__ import annotations
+
 import asyncio
 from collections.abc import Mapping
 from contextlib import suppress

@@ -6,6 +6,8 @@ accepted it *in its own term* (paper, 5.4.2). Configurations are applied only up
 index, so the quorum is always that of the latest configuration before the entry.
 """
 
+from __future__ import annotations
+
 import asyncio
 import logging
 from collections.abc import Callable, Sequence

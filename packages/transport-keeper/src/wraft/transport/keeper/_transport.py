@@ -1,5 +1,7 @@
 """`KeeperTransport`, the base class of the keeper transports for processes and pages."""
 
+from __future__ import annotations
+
 import asyncio
 import time
 from collections.abc import AsyncIterator, Callable, Sequence
