@@ -53,7 +53,7 @@ def test_the_errors_of_npm_are_shown(
     with pytest.raises(BuildError, match=r"(?s)Is there a network\?.*npm error network"):
         install(tmp_path)
     monkeypatch.setenv("PATH", str(tmp_path))
-    with pytest.raises(BuildError, match=r"npm was not found: install Node\.js 18"):
+    with pytest.raises(BuildError, match=r"npm was not found: install Node\.js 26"):
         install(tmp_path)
 
 

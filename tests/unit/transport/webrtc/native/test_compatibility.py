@@ -10,7 +10,7 @@ MODULE = "wraft.transport.webrtc.native"
 
 def import_error(monkeypatch: pytest.MonkeyPatch) -> str:
     monkeypatch.delitem(sys.modules, MODULE, raising=False)
-    with pytest.raises(ImportError, match='Upgrade WRaft, or run: pip install "aiortc<=') as raised:
+    with pytest.raises(ImportError, match='Upgrade WRaft, or run: pip install "aiortc==') as raised:
         importlib.import_module(MODULE)
     return str(raised.value)
 

@@ -48,7 +48,7 @@ def empty_view(app: App, say: Say, language: Language | None = None) -> str:
     """
     process = _run("draw", app, msgspec.json.encode(language or Language()).decode())
     reason = process.stderr.strip().rpartition("\n")[2]
-    if process.returncode and not reason.endswith(_NEEDS_A_BROWSER):
+    if process.returncode and not any(cause in reason for cause in _NEEDS_A_BROWSER):
         say(
             f"note: {app.name} will show a progress bar until Python runs, because its view "
             f"cannot be drawn in advance ({reason})"
