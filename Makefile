@@ -301,16 +301,15 @@ hosts:
 servers:
 	@tools/prepare.sh servers
 
-.venv/made:
+.PHONY: always
+.venv/made: always
 	@tools/prepare.sh venv
-	@touch $@
 
 PIP_INSTALL := $(BIN)/pip install --quiet --no-compile --require-hashes --no-deps
 LIST_INSTALLED := echo .venv/lib/*/site-packages/*.dist-info
 RECORD_INSTALLED = $(LIST_INSTALLED) >.venv/installed.txt && touch $@
 
 # If another tool, such as `uv sync`, has changed the packages, install the pinned versions again.
-.PHONY: always
 .venv/changed: .venv/made always
 	@$(LIST_INSTALLED) | cmp -s - .venv/installed.txt || touch $@
 

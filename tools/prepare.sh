@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs programs that the make targets need, or prints how to install them.
 #
-#   tools/prepare.sh venv       creates .venv, an empty virtual environment
+#   tools/prepare.sh venv       creates .venv, unless it exists and its Python is new enough
 #   tools/prepare.sh npm        checks Node.js and npm
 #   tools/prepare.sh chromium   Chromium, for `make test`
 #   tools/prepare.sh browser    Chromium, on Linux also Xvfb; Firefox and WebKit if possible
@@ -62,8 +62,9 @@ find_python() {
 
 venv() {
     local python version
+    if [ -e .venv/made ] && new_enough .venv/bin/python; then return; fi
     python=$(find_python) || give_up "Python 3.14 or newer is needed and was not found." \
-        "Install it, for example with \`uv python install 3.15\`, or give its path: make PYTHON=/path/to/python3"
+        "Install it, for example with \`uv python install 3.15\`, or add its path to your command: PYTHON=/path/to/python3"
     version=$("$python" -c 'import sys; print("%d.%d" % sys.version_info[:2])')
     if ! "$python" -c 'import ensurepip, venv' 2>/dev/null; then
         # In Debian these two modules are in a separate package.
@@ -73,6 +74,7 @@ venv() {
     fi
     say "Creating .venv with Python $version"
     "$python" -m venv --clear .venv
+    : >.venv/made
 }
 
 npm_program() {

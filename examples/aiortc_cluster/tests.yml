@@ -7,8 +7,6 @@ permissions:
 
 jobs:
   test:
-    # aiortc needs an IP address other than 127.0.0.1. GitHub's runners have one; in a sandbox
-    # without a network, first run: sudo ip address add 192.0.2.1/32 dev lo
     runs-on: ubuntu-latest
     timeout-minutes: 10
     steps:

@@ -97,6 +97,18 @@ def test_an_old_python_is_not_used(programs: Path) -> None:
     assert "Python 3.14 or newer is needed" in result.stderr
 
 
+@pytest.mark.parametrize("is_old", [False, True])
+def test_an_environment_is_replaced_only_if_its_python_is_old(programs: Path, is_old: bool) -> None:
+    environment = programs.parent / "repository/.venv"
+    (environment / "bin").mkdir(parents=True)
+    (environment / "made").touch()
+    add_program(environment / "bin", "python", f"exit {int(is_old)}")
+    add_program(programs, "python3", '[ "$2" != venv ] || rm .venv/made .venv/bin/python')
+    assert prepare(programs, "venv").returncode == 0
+    assert (environment / "bin/python").exists() != is_old
+    assert (environment / "made").exists()
+
+
 def test_an_old_node_is_not_used(programs: Path) -> None:
     add_program(programs, "npm")
     add_program(programs, "node", "exit 1")

@@ -17,7 +17,7 @@ build-backend = "hatchling.build"
 [project]
 name = "tiny"
 version = "0.1.0"
-requires-python = ">=3.11"
+requires-python = ">=3.14"
 description = "A <tiny> app"
 dependencies = ["wraft-web"]
 
