@@ -23,6 +23,11 @@ def test_a_kept_cluster_breaks_no_invariant(name: str, event: str) -> None:
     assert sum(simulate(seed, profile=PROFILES[name]).counts[event] for seed in SEEDS)
 
 
+def test_a_member_that_is_removed_during_its_candidacy_does_not_prevent_progress() -> None:
+    """It stops with a higher term than the leader's."""
+    assert simulate(45908670, steps=400, profile=PROFILES["keeper-changes"]).counts["change: done"]
+
+
 def test_all_members_give_a_command_the_same_context_and_run_each_timer_once() -> None:
     """Without trailing entries, running members often get a snapshot that replaces their timers."""
     profile = PROFILES["context"]

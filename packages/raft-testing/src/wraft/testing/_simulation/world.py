@@ -246,7 +246,9 @@ def has_converged(cluster: SimulatedCluster) -> bool:
     rafts = [member.raft for name, member in cluster.members.items() if name not in cluster.retired]
     started = [raft for raft in rafts if raft is not None]
     leaders = [raft for raft in started if raft.role is Role.LEADER]
-    if len(leaders) != 1 or leaders[0].term != max(raft.term for raft in started):
+    # The others ignore a removed member's term, which a lost election may have raised.
+    terms = [raft.term for raft in started if not raft.removed]
+    if len(leaders) != 1 or leaders[0].term != max(terms):
         return False
     (leader,) = leaders
     configuration = leader.configuration
