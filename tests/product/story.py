@@ -404,9 +404,13 @@ class Story:
         await self._drive_bot("kill")
         self._ship("correct")
         expected = self.oracle.still_wanted(facts)
+        # The correction has replaced the strict library, whose refusals then replay differently.
+        may_warn = UPGRADED in self._shipped and self._deployed == WITH_LIBRARY
 
         def has_list(page: Element) -> bool:
-            is_on_server = "Saved on a server" in page.text_of("saving")
+            is_on_server = "Saved on a server" in page.text_of("saving") or (
+                may_warn and bool(page.find("accept-replay"))
+            )
             return (
                 is_on_server and expected <= saved_facts(page)
             ) or "made a new link for" in page.text
