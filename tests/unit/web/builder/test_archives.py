@@ -90,4 +90,4 @@ def test_pages_get_what_they_import_and_each_app_gets_its_own(
     assert first.keys() == {"sched.pyc", *(f"site-packages/{name}" for name in whole)}
     assert second.keys() == {"sched.pyc"}
     with zipfile.ZipFile(io.BytesIO(packed.left_out[MODULES])) as left_out:
-        assert left_out.namelist() == ["wraft/", "wraft/fake.pyc", "wraft/used.pyc"]
+        assert left_out.namelist() == ["wraft/fake.pyc", "wraft/used.pyc"]
