@@ -18,7 +18,7 @@ from typing import NamedTuple
 from tests.product.world import Element
 
 _BOT = "bot"
-_NO_ROOM = r"not saved: there is no room for more\. [^.]*\. It contained “(item\d+)”"
+_NO_ROOM = r"not saved: there is no room for more\. [^.]*\. It contained “(\w+)”"
 _UNDECIDED = "Connecting…", "Saving…"
 _STORING_TIME = 0.25
 """Seconds within which a pending change must be on disk."""
@@ -320,9 +320,13 @@ class Oracle:
             if fact is not None and not fact.was_saved:
                 fact.is_withdrawn = True
         # A full server's refusal gives the text back to its author, who may enter it again.
-        for item in re.findall(_NO_ROOM, page.text_of("message")):
-            if (fact := self._facts[item]).author == person and not fact.was_saved:
-                self.on_removed(item)
+        for quoted in re.findall(_NO_ROOM, page.text_of("message")):
+            # Of a booking it quotes only the name, and the slot is shown as free again.
+            free = (row.text for row in rows_of(page) if row.is_saved and not row.mark)
+            for text in quoted, *(f"{slot}: {quoted}" for slot in free):
+                fact = self._facts.get(text)
+                if fact is not None and fact.author == person and not fact.was_saved:
+                    self.on_removed(text)
         for item in refused_items(page):
             if not self._facts[item].was_saved:
                 self.on_removed(item)
