@@ -81,9 +81,13 @@ class _Region:
             if "id" in node:
                 known[node["id"]] = element
                 element.reference = {
-                    event: partial(on_event, node["id"]) for event in node["events"]
+                    event: partial(fire, element, node["id"]) for event in node["events"]
                 }
             return element
+
+        def fire(element: Element, number: int, *event: Any) -> bool:
+            """A removed element gets no events, although another one may have its id by now."""
+            return known[number] is not element or on_event(number, *event)
 
         def show(text: str) -> None:
             self.children[:] = convert(json.loads(text)[1])
