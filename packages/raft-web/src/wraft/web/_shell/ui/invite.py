@@ -25,7 +25,15 @@ from wraft.web._i18n import N_, _, ngettext
 from wraft.web._shell.page.urls import introducer_urls, other_links, own_link, owner_link
 from wraft.web._shell.ui.clipboard import Clipboard
 from wraft.web._shell.ui.connection import keeper_error_text
-from wraft.web._shell.ui.messages import KIND_NAMES, button, dialog, error_text, line, more_view
+from wraft.web._shell.ui.messages import (
+    KIND_NAMES,
+    button,
+    dialog,
+    error_text,
+    line,
+    more_view,
+    translation_or,
+)
 from wraft.web._shell.ui.qr_code import qr_code
 from wraft.web._shell.ui.saving import CHANGING_KIND
 
@@ -453,11 +461,10 @@ def _progress(handover: KeeperHandover, status: Status, noun: str) -> str:
 
 
 def _storing_error(handover: KeeperHandover, noun: str) -> str:
-    failure = (
-        _("The last attempt failed: {error}.", error=error_text(handover.error))
-        if handover.error
-        else ""
-    )
+    failure = ""
+    if handover.error:
+        english = f"The last attempt failed: {error_text(handover.error)}."
+        failure = translation_or(english, N_("The last attempt failed. This page tries again."))
     errors = (keeper_error_text(keeper, noun) for keeper in handover.transport.keepers)
     return next(filter(None, errors), failure)
 

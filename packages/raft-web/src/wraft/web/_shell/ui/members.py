@@ -11,9 +11,14 @@ from typing import TYPE_CHECKING
 
 from wraft.core import errors, is_keeper
 from wraft.web import html as h
-from wraft.web._i18n import N_, _, ngettext, pgettext
+from wraft.web._i18n import _, ngettext, pgettext
 from wraft.web._shell.model.lost_majority import members_of
-from wraft.web._shell.ui.messages import Message, Question, button, error_text, translation_or
+from wraft.web._shell.ui.messages import (
+    Message,
+    Question,
+    button,
+    nothing_changed,
+)
 
 if TYPE_CHECKING:
     from wraft.core import Admin, Status
@@ -136,5 +141,4 @@ async def remove_member(admin: Admin, member: str) -> Message:
     except errors.NoLeader:
         return Message(_("Nothing was changed: too few devices are here. Try again in a moment."))
     except errors.RaftError as error:
-        english = f"Nothing was changed: {error_text(error)}."
-        return Message(translation_or(english, N_("Nothing was changed. Try again in a moment.")))
+        return Message(nothing_changed(error))

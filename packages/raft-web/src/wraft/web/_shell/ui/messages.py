@@ -213,6 +213,12 @@ def error_text(error: BaseException) -> str:
     return words.rstrip(".") + text[len(words) :] or type(error).__name__
 
 
+def nothing_changed(error: BaseException) -> str:
+    """Say that an operation was refused. Only English has the reason."""
+    english = f"Nothing was changed: {error_text(error)}."
+    return translation_or(english, N_("Nothing was changed. Try again in a moment."))
+
+
 def translation_or(english: str, message: str, /, **values: object) -> str:
     """Translate `message`, or return `english` if it has no translation.
 

@@ -10,7 +10,13 @@ from wraft.transport.common import Kind
 from wraft.web import html as h
 from wraft.web._i18n import N_, _
 from wraft.web._shell.model.link_rotation import LinkRotation, UnconfirmedState, UncopyableState
-from wraft.web._shell.ui.messages import button, dialog, error_text, line, more_view
+from wraft.web._shell.ui.messages import (
+    button,
+    dialog,
+    line,
+    more_view,
+    nothing_changed,
+)
 
 _CHANGES: Final = {
     Kind.DEVICES: N_("The server deletes its copy, so you must be there together."),
@@ -110,7 +116,7 @@ class NewLinkDialog:
             if isinstance(error, kind):
                 return _(message)
         if isinstance(error, OperationRefused):
-            return _("Nothing was changed: {error}.", error=error_text(error))
+            return nothing_changed(error)
         if not error:
             return ""
         return _("No answer came in time. If it worked, this page opens the new link.")
