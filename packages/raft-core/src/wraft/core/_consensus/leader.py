@@ -74,7 +74,7 @@ def on_step_end(raft: RaftState, leadership: Leadership) -> None:
 
 def _maintain(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> None:
     """Run check-quorum, and advance membership changes and transfers. May step down."""
-    raft.is_routine = False
+    raft.leave_routine()
     idle_heartbeats.check_activity(raft, leadership)
     if heartbeat:
         if not _hears_quorum(raft, leadership):

@@ -182,7 +182,7 @@ def _receive(raft: RaftState, sender: NodeId, message: Any) -> None:
         return
     kind = type(message)
     if kind not in _ROUTINE:
-        raft.is_routine = False
+        raft.leave_routine()
     if kind in _WITHOUT_TERM or message.term == raft.term or _accept_term(raft, sender, message):
         HANDLERS[kind](raft, sender, message)
 
@@ -285,7 +285,7 @@ _WITHOUT_TERM: Final = frozenset(get_args(WithoutTerm))
 _ROUTINE: Final = frozenset(
     (AppendEntries, AppendReply, Forward, ForwardReply, ReadIndex, ReadIndexReply)
 ) | {Applied, Marked, ReadRequested}
-"""The handlers of these messages and inputs clear `RaftState.is_routine` when they need to."""
+"""The handlers of these messages and inputs call `RaftState.leave_routine` when they need to."""
 
 # --- other inputs ---------------------------------------------------------------------------------
 
@@ -295,12 +295,12 @@ def _on_other_input(raft: Raft, item: Input) -> None:
     if kind not in INPUT_HANDLERS:
         raise TypeError(f"{item!r} is not an input")
     if kind not in _ROUTINE:
-        raft.is_routine = False
+        raft.leave_routine()
     INPUT_HANDLERS[kind](raft, item)
 
 
 def _on_election_timeout(raft: RaftState) -> None:
-    raft.is_routine = False
+    raft.leave_routine()
     if raft.configuration.keepers or raft.keepers.connected:
         fetching.on_election_timeout(raft)
     else:
@@ -312,7 +312,7 @@ def _on_persisted(raft: Raft, item: Persisted) -> None:
     wrote_hard_state = pending.hard_state_in_flight
     pending.finish(item.write_id, raft.now)
     if pending.latency >= raft.config.heartbeat_interval:
-        raft.is_routine = False
+        raft.leave_routine()
         if wrote_hard_state:
             raft.reset_election_timer()  # The vote is sent only now, so restart the timeout.
     if (leadership := raft.leadership) is not None:
@@ -321,7 +321,7 @@ def _on_persisted(raft: Raft, item: Persisted) -> None:
         if raft.awaits_write():
             replication.advance_commit(raft, leadership)
     elif raft.candidacy is not None and 0 < raft.candidacy.vote_write <= item.write_id:
-        raft.is_routine = False
+        raft.leave_routine()
         election.count_vote(raft, raft.candidacy, raft.node_id, granted=True)
 
 
@@ -458,7 +458,7 @@ def _reply_when_durable(raft: RaftState, upto: Index) -> None:
         reply = raft.append_reply(accepted=True, match_index=upto, read_round=raft.accepted_round)
         pending = raft.pending_writes
         if pending.durable_write < pending.last_write and raft.storage_is_slow():
-            raft.is_routine = False
+            raft.leave_routine()
             if raft.replies_early():
                 stored = min(upto, pending.durable_index)
                 raft.send((raft.leader,), replace(reply, match_index=stored))
@@ -520,7 +520,7 @@ def _take_applicable(raft: RaftState, out: Output) -> None:
         return
     if raft.snapshot is not None and raft.applied_index < raft.snapshot.index:
         out.install = raft.snapshot
-        raft.is_routine = False
+        raft.leave_routine()
         raft.applied_index = raft.snapshot.index
     limit = min(raft.commit_index, raft.pending_writes.durable_index)
     out.apply = raft.log.slice(raft.applied_index + 1, limit + 1)

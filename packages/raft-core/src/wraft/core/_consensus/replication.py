@@ -43,7 +43,7 @@ def on_append_reply(raft: RaftState, sender: NodeId, message: AppendReply) -> No
     if message.read_round:
         reads.on_acknowledged(leadership, progress, message.read_round)
     if not message.accepted:
-        raft.is_routine = False
+        raft.leave_routine()
         clones.check_rejection(raft, sender, progress, message)
         keepers.on_rejection(raft, sender, progress)
         agreement = raft.log.agreement_hint(message.hint_index, message.hint_term)

@@ -145,7 +145,7 @@ class RaftState:
 
         self.is_routine = False
         """Whether the latest step only replicated commands and confirmed reads, leaving the status
-        unchanged except for its indexes. Any handler that does more must clear this.
+        unchanged except for its indexes. Only `leave_routine` clears it.
         """
 
         # Persistent state (paper, figure 2).
@@ -176,7 +176,7 @@ class RaftState:
         self.unreadable_digest: bytes | None = None
         """The digest of a leader's snapshot that only a later version can read."""
         self.wants_snapshot = False
-        """See `Output.wants_snapshot`. Whoever sets it must clear `is_routine`."""
+        """See `Output.wants_snapshot`. Whoever sets it must call `leave_routine`."""
 
         # Peers.
         self.connected: frozenset[NodeId] = frozenset()
@@ -237,11 +237,19 @@ class RaftState:
         self.reported = (self.role, self.configuration)
         """The role and the configuration in the last output."""
 
+    def leave_routine(self) -> None:
+        """Record that this step does more than replicate commands and confirm reads.
+
+        The output of a routine step omits the role, the configuration, replies to operations and
+        the wish for a snapshot, so any handler that changes those or the status must call this.
+        """
+        self.is_routine = False
+
     # --- roles and votes -------------------------------------------------------------------------
 
     def become_follower(self, term: Term, leader: NodeId | None) -> None:
         """Become a follower of `leader` (None if unknown) in the current or a newer term."""
-        self.is_routine = False
+        self.leave_routine()
         if term > self.term:
             self.term = term
             self.voted_for = None
@@ -466,12 +474,12 @@ class RaftState:
     def _use_last(self) -> None:
         # Two attributes instead of properties: every step reads them many times.
         self.configuration_index, self.configuration = self.configurations[-1]
-        self.is_routine = False
+        self.leave_routine()
 
     def commit_configuration(self) -> None:
         """Mark the current configuration as committed. A joint one removes nobody yet."""
         self.uncommitted_configuration = inf
-        self.is_routine = False
+        self.leave_routine()
         if not self.configuration.is_joint:
             self.tombstones = frozenset(self.configuration.tombstones)
 
@@ -529,7 +537,7 @@ class RaftState:
             self.send((origin,), reply)
         else:
             self.replies.append(reply)
-            self.is_routine = False
+            self.leave_routine()
 
 
 # --- parts of the state ---------------------------------------------------------------------------

@@ -431,7 +431,7 @@ class Driver:
             self.health.heal()
             self.machine.evidence.accept()
         self.journal.compaction.is_requested = True
-        self.is_routine = False
+        self._leave_routine()
         self.tick()
 
     def start_snapshot(self) -> bool:
@@ -581,7 +581,7 @@ class Driver:
         try:
             header = self.peers.headers.accepted.get(peer)
             if header is None or not payload.startswith(header):
-                self.is_routine = False
+                self._leave_routine()
                 self._check_delivery(peer, payload)
                 if (header := self.peers.headers.check(peer, payload)) is None:
                     self._pump()
@@ -634,7 +634,7 @@ class Driver:
         if isinstance(message, Datagrams):
             self.peers.datagrams.on_datagrams(peer, message, self.clock())
         else:
-            self.is_routine = False
+            self._leave_routine()
             if isinstance(message, StateRequest | StateChunk):
                 self.peers.transfers.on_message(peer, message)
             else:
@@ -658,7 +658,7 @@ class Driver:
         return new
 
     def _drop(self, peer: NodeId, error: RaftError) -> None:
-        self.is_routine = False
+        self._leave_routine()
         if self.peers.dropped.drop(peer, error) and not self._pumping:
             self._pumped()
 
@@ -707,7 +707,7 @@ class Driver:
         if self.error is not None:
             return
         self.error = str(error)
-        self.is_routine = False
+        self._leave_routine()
         self.error_type = type(error).__name__
         self.deadline = inf
         self._inbox.clear()
@@ -760,6 +760,13 @@ class Driver:
         if not self.is_routine:
             self.is_routine = not self._needs_attention()
 
+    def _leave_routine(self) -> None:
+        """Record that more than indexes and counters may have changed.
+
+        A routine step checks for no other change, and status observers are not called after it.
+        """
+        self.is_routine = False
+
     def _needs_attention(self) -> bool:
         """Whether an unusual condition persists that every step must check."""
         return bool(
@@ -774,7 +781,7 @@ class Driver:
     def _run_steps(self, *, tick: bool) -> None:
         now = self._now = self.clock()
         if now >= self._timers.deadline:
-            self.is_routine = False
+            self._leave_routine()
             self._timers.run(now, self._enqueue)
             now = self._now = max(now, self.raft.now)  # A digest may have kept this member busy.
         proposals = self.requests.proposals
@@ -845,7 +852,7 @@ class Driver:
     def _execute_with_changes(self, out: Output) -> None:
         """Execute the output of a step in which anything may have changed."""
         raft = self.raft
-        self.is_routine = False
+        self._leave_routine()
         has_new_leader = self.requests.note_leader()
         self.peers.announce_changes(self._now)
         if raft.configuration_index != self.audit.index:
@@ -927,12 +934,12 @@ class Driver:
         self._replay.review(self._now)
         if had_error and not self.health.replay_error:  # Another start would replay the same.
             self.journal.compaction.is_requested = True
-            self.is_routine = False
+            self._leave_routine()
         self._results.review()
         self._marks.review(self._now)
 
     def _on_replay_error(self, error: str) -> None:
-        self.is_routine = False
+        self._leave_routine()
         self.requests.reads.fail_all(lambda: StateFailed(error))
         if self.raft.leadership is not None:  # Nobody else will report their results.
             reason = f"this command may be applied later: {error}"
@@ -954,7 +961,7 @@ class Driver:
         index = self.corruption.stop_at
         count = len(out.apply) - (self.raft.applied_index - index)
         self.corruption.stop_at = 0
-        self.is_routine = False
+        self._leave_routine()
         if count < (1 if out.install is None else 0):
             return out.apply
         if self.health.blocked is None:
@@ -972,7 +979,7 @@ class Driver:
         self.requests.reads.fail_all(lambda: StateFailed(error))
         # The leader must now send the results of pending proposals.
         self.requests.asked_leader = None
-        self.is_routine = False
+        self._leave_routine()
 
     def _fail_stuck_proposals(self, error: str) -> None:
         """If no voter can apply the log, there will be no leader until an operator intervenes."""

@@ -101,7 +101,7 @@ def on_recovered(raft: RaftState, leader: NodeId, message: Recovered) -> None:
 
 def note_recovering(raft: RaftState, peer: NodeId, *, recovering: bool) -> None:
     """Record whether `peer` reports that it is recovering."""
-    raft.is_routine = False
+    raft.leave_routine()
     if recovering:
         raft.amnesia.recovering_members.add(peer)
     else:

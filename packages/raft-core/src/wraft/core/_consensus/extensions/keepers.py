@@ -183,7 +183,7 @@ def on_snapshot_reply(raft: RaftState, progress: PeerProgress, reply: SnapshotRe
         newest = 0 if raft.snapshot is None else raft.snapshot.index
         if newest < reply.offset <= raft.applied_index:
             raft.wants_snapshot = True
-            raft.is_routine = False
+            raft.leave_routine()
     elif sent and sent.is_complete and sent.encoded.digest == reply.digest:
         progress.on_accepted(sent.encoded.index)
 
@@ -199,4 +199,4 @@ def on_rejection(raft: RaftState, peer: NodeId, progress: PeerProgress) -> None:
     if is_new and progress.state is REPLICATE and is_keeper(peer) and not is_uploading(raft):
         raft.keepers.rejected_at = position
         raft.wants_snapshot = True
-        raft.is_routine = False
+        raft.leave_routine()

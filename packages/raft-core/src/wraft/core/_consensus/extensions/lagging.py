@@ -14,7 +14,7 @@ from wraft.core._wire.messages import AppendEntries
 def on_append_entries(raft: RaftState, message: AppendEntries) -> None:
     """Record which voters the leader reports as lagging."""
     raft.lagging.voters = message.lagging
-    raft.is_routine = False
+    raft.leave_routine()
 
 
 def on_term_start(raft: RaftState) -> None:
