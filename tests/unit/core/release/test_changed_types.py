@@ -120,3 +120,88 @@ def test_what_arguments_and_results_omit_cannot_change(
     author.release(source := shop(**{place: kind}))
     with pytest.raises(ReleaseError, match=problem):
         author.release(source.replace(old, new))
+
+
+SWAPS = {
+    "enum": (
+        "class Old(Enum):\n    OPEN = 1\n    PAID = 2",
+        "class New(Enum):\n    OPEN = 2\n    PAID = 1",
+        "Old.OPEN was 1 and is now 2",
+        "3 - {}",
+    ),
+    "tuple": (
+        "class Old(NamedTuple):\n    x: int\n    y: int\n    z: int",
+        "class New(NamedTuple):\n    x: int\n    z: int\n    y: int",
+        "position of Old.y",
+        "[{0}[0], {0}[2], {0}[1]]",
+    ),
+}
+
+
+def with_class(definition: str, source: str) -> str:
+    return source.replace("class Point", f"from enum import Enum\n{definition}\nclass Point")
+
+
+@pytest.mark.parametrize("place, hook", [("field", "migrate"), ("parameter", "migrate_command")])
+@pytest.mark.parametrize("swap", SWAPS)
+def test_a_renamed_class_with_another_meaning_needs_a_conversion(
+    author: Author, *, place: str, hook: str, swap: str
+) -> None:
+    old, new, problem, conversion = SWAPS[swap]
+    author.release(with_class(old, shop(**{place: "dict[str, list[Old]]"})))
+    types = {place: "dict[str, tuple[New, ...]]"}
+    for idle in "", HOOK.format(name=hook, expression="value"):
+        with pytest.raises(ReleaseError, match=f"{problem}.* in `{hook}`, under `if version < 2:`"):
+            author.release(with_class(new, shop(idle, **types)))
+    expression = f"{{k: [{conversion.format('v')} for v in vs] for k, vs in value.items()}}"
+    converting = with_class(new, shop(HOOK.format(name=hook, expression=expression), **types))
+    assert author.release(converting).startswith("made release 2")
+
+
+@pytest.mark.parametrize("query", ["get(self) -> list[{}] | None", "get(self, like: {}) -> str"])
+@pytest.mark.parametrize(
+    "old, new, problem",
+    [
+        *(swap[:3] for swap in SWAPS.values()),
+        (
+            "class Old(Struct, omit_defaults=True):\n    cm: int = 5",
+            "class New(Struct, omit_defaults=True):\n    cm: int = 6",
+            "default of Old.cm",
+        ),
+    ],
+)
+def test_renaming_a_class_does_not_let_old_clients_misread_it(
+    author: Author, *, query: str, old: str, new: str, problem: str
+) -> None:
+    before, after = (shop().replace("get(self) -> str", query.format(n)) for n in ("Old", "New"))
+    author.release(with_class(old, before))
+    with pytest.raises(ReleaseError, match=f"`get`.*{problem}.*rename the query"):
+        author.release(with_class(new, after))
+    assert "made release 2" in author.release(with_class(new, after).replace("get(", "fetch("))
+
+
+@pytest.mark.parametrize("swap", SWAPS)
+def test_a_class_can_be_renamed_if_it_keeps_its_meaning(author: Author, swap: str) -> None:
+    source = with_class(SWAPS[swap][0], shop(field="Old", parameter="Old", result="Old"))
+    author.release(source)
+    assert author.release(source.replace("Old", "New")).startswith("made release 2")
+
+
+def test_the_advice_for_a_changed_enum_covers_each_of_its_uses(author: Author) -> None:
+    old, new, _, conversion = SWAPS["enum"]
+    author.release(with_class(old, shop(field="Old", parameter="Old", result="Old")))
+    types = {"field": "New", "parameter": "New", "result": "New"}
+    with pytest.raises(ReleaseError, match=r"rename that class.*`migrate`.*_command`.*the methods"):
+        author.release(with_class(new, shop(**types)).replace("New", "Old"))
+    hooks = "".join(
+        HOOK.format(name=name, expression=conversion.format("value"))
+        for name in ("migrate", "migrate_command")
+    )
+    followed = with_class(new, shop(hooks, **types)).replace("get(", "fetch(")
+    assert "made release 2" in author.release(followed)
+
+
+def test_another_type_of_an_optional_parameter_of_a_query_gets_a_warning(author: Author) -> None:
+    author.release(shop().replace("get(self)", "get(self, first: int = 1)"))
+    said = author.release(shop().replace("get(self)", "get(self, first: str = 'a')"))
+    assert "can no longer call the query `get`" in said

@@ -12,43 +12,45 @@ from collections.abc import Iterator
 from contextlib import suppress
 from typing import Any
 
+import msgspec
 from msgspec import DecodeError, inspect, msgpack
 
 from wraft.core._commands import commands_of, queries_of, types_of_apply
 from wraft.core._release.authoring import ReleaseError, Say
 from wraft.core._release.authoring.compatibility import Loaded
 from wraft.core._release.authoring.examples import encode_example, example_commands, examples_of
-from wraft.core._values.annotations import HasFields, types_in
+from wraft.core._release.authoring.meanings import Change, changed_meaning, counterparts
+from wraft.core._values.annotations import HasFields
 from wraft.core._values.schema import decode_builtins
 
 
 def check_clients(old: Loaded, new: Any, say: Say) -> None:
     """Check a State that has passed `check_migration`.
 
-    :raises ReleaseError: old clients would use a field that no longer exists, without noticing
+    :raises ReleaseError: old clients would get wrong values without noticing
     """
     clients = f"clients of release {old.number}"
     queries = queries_of(type(new))
     for name, query in queries_of(type(old.state)).items():
         if name not in queries or not _fits(query.call_type, queries[name].call_type):
             say(f"warning: {clients} can no longer call the query `{name}`")
-        elif field := _lost_field(query.call_type, queries[name].call_type):
+        elif change := _unnoticed_change(query.call_type, queries[name].call_type):
             raise ReleaseError(
-                f"The query `{name}` would ignore {field} from {clients}. Keep that field, or "
-                "rename the query"
+                f"The query `{name}` would misread the arguments of {clients}, which rely on "
+                f"{change.description}. {change.remedy}, or rename the query"
             )
     for name, expected, sent in _results(old, new):
         if not _fits(sent, expected):
             say(f"warning: {clients} cannot read the result of `{name}`")
-        elif field := _lost_field(expected, sent):
+        elif change := _unnoticed_change(expected, sent):
             remedy = (
                 "rename the query"
                 if name in queries
-                else "return a class that has it, and add another command for new clients"
+                else "return the earlier class, and add another command for new clients"
             )
             raise ReleaseError(
-                f"The result of `{name}` no longer has {field}, so {clients} would read its "
-                f"default instead. Keep that field, or {remedy}"
+                f"The result of `{name}` would be misread by {clients}, which rely on "
+                f"{change.description}. {change.remedy}, or {remedy}"
             )
 
 
@@ -84,24 +86,20 @@ def _fits(sent: Any, expected: Any) -> bool:
             data, is_valid = encode_example(example, sent)
             if is_valid:
                 msgpack.decode(data, type=expected)
+                # Encoding omits a made-up value that equals its default.
+                msgspec.convert(example, expected, str_keys=True)
     except DecodeError:
         return False
     return True
 
 
-def _lost_field(old: Any, new: Any) -> str | None:
-    """Name a field at any depth of the old type that the new type lacks."""
-    after = _field_names(new)
-    of_any_class = set[str]().union(*after.values())  # A class may have been renamed.
-    for owner, names in _field_names(old).items():
-        if lost := names - after.get(owner, of_any_class):
-            return f"{owner}.{min(lost)}"
-    return None
-
-
-def _field_names(root: Any) -> dict[str, set[str]]:
-    return {
-        kind.cls.__name__: {field.encode_name for field in kind.fields}
-        for kind in types_in(root)
-        if isinstance(kind, HasFields)
-    }
+def _unnoticed_change(old: Any, new: Any) -> Change | None:
+    """Find something at any depth of the old type that the new one lacks, or reads differently."""
+    pairs = list(counterparts(old, new))
+    for before, after in pairs:
+        if isinstance(before, HasFields) and isinstance(after, HasFields):
+            owner, names = before.cls.__name__, {field.encode_name for field in after.fields}
+            for field in before.fields:
+                if field.encode_name not in names:
+                    return Change(owner, f"{owner}.{field.encode_name}", "Keep that field")
+    return changed_meaning(pairs)

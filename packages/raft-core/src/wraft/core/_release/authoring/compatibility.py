@@ -7,12 +7,12 @@ No real data is needed, because examples covering every field are generated from
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from typing import Any, Final, NamedTuple
 
 import msgspec
-from msgspec import DecodeError, ValidationError, inspect, msgpack
+from msgspec import DecodeError, ValidationError, msgpack
 
 from wraft.core._commands import commands_of, queries_of, types_of_apply
 from wraft.core._protection.determinism.repetition import check_migrate
@@ -22,9 +22,9 @@ from wraft.core._release.authoring.examples import (
     example_states,
 )
 from wraft.core._release.authoring.losses import check_commands_survive, check_state_survives
+from wraft.core._release.authoring.meanings import changed_meaning, classes_in, namesakes
 from wraft.core._release.authoring.steps import check_steps, converts_again
 from wraft.core._release.catalog import app_name_of_class
-from wraft.core._values.annotations import HasFields, is_array, omits_defaults, types_in
 from wraft.core._values.equality import difference, state_difference
 from wraft.core._values.schema import (
     CommandDecoder,
@@ -53,6 +53,23 @@ _MIGRATE_COMMAND: Final = """. Convert it, or return None to drop it. For exampl
 """
 
 
+class _Use(NamedTuple):
+    """A place in which a State uses types."""
+
+    subject: str
+    remedy: str
+    """What a change of meaning needs there."""
+
+
+_FIELDS: Final = _Use("Stored data relies", "convert its data in `migrate`")
+_COMMANDS: Final = _Use(
+    "Pending changes, timers and old clients rely", "convert its data in `migrate_command`"
+)
+_UNCONVERTED: Final = _Use(
+    "The queries and results of old clients rely", "rename the methods that take or return it"
+)
+
+
 class Loaded(NamedTuple):
     """An imported release."""
 
@@ -72,7 +89,6 @@ def check_migration(releases: Sequence[Loaded], release: Loaded, say: Say) -> No
     earlier = [release for release in reversed(releases) if release.number < number]
     for old in earlier:
         _compare_types(old.state, new)
-        _compare_enums(old.state, new)
         warn: Say = say if old.number == earlier[0].number else lambda _: None
         _check_commands(old, new, warn)
         check_commands_survive(old.state, old.number, new)
@@ -170,23 +186,24 @@ def _compare_routes(old: Loaded, previous: Loaded, new: Loaded, say: Say) -> Non
 
 
 def _compare_types(old: Any, new: Any) -> None:
-    """Reject changes after which old data would still load, but mean something else."""
-    if change := _changed_meaning([type(old)], [type(new)]):
-        raise ReleaseError(
-            f"Stored data relies on {change}. "
-            "Undo the change, or rename that class and convert its data in `migrate`"
-        )
-    before, after = (types_of_apply(state)[:1] for state in (old, new))
-    if change := _changed_meaning(before, after, with_defaults=False):  # `losses` checks those.
-        raise ReleaseError(
-            f"Pending changes, timers and old clients rely on {change}. "
-            "Undo the change, or rename that class and convert its data in `migrate_command`"
-        )
-    if change := _changed_meaning(_unconverted_types(old), _unconverted_types(new)):
-        raise ReleaseError(
-            f"The queries and results of old clients rely on {change}. Undo the change, or rename "
-            "that class and the methods that take or return it"
-        )
+    """Reject a change to a class after which old data would still load, but mean something else."""
+    before, after = _uses(old), _uses(new)
+    for use, roots in before.items():
+        pairs = namesakes(roots, after[use])
+        if change := changed_meaning(pairs, with_defaults=use is not _COMMANDS):  # See `losses`.
+            steps = [other.remedy for other in before if change.name in classes_in(before[other])]
+            raise ReleaseError(
+                f"{use.subject} on {change.description}. {change.remedy}, or rename that class "
+                f"and {', and '.join(steps)}"
+            )
+
+
+def _uses(state: Any) -> dict[_Use, Sequence[Any]]:
+    return {
+        _FIELDS: [type(state)],
+        _COMMANDS: types_of_apply(state)[:1],
+        _UNCONVERTED: _unconverted_types(state),
+    }
 
 
 def _unconverted_types(state: Any) -> list[Any]:
@@ -198,62 +215,6 @@ def _unconverted_types(state: Any) -> list[Any]:
         *(method.result_type for method in methods),
         *(query.call_type for query in queries),
     ]
-
-
-def _changed_meaning(
-    old: Sequence[Any], new: Sequence[Any], *, with_defaults: bool = True
-) -> str | None:
-    """Name a position or a default that encoded values of the old types rely on, if it changed."""
-    after = {key: (place, field) for key, _, place, field in _fields(new)}
-    for key, owner, place, field in _fields(old):
-        new_place, new_field = after.get(key, (place, field))
-        if is_array(owner) and new_place != place:
-            return f"the position of {key}"
-        has_new_default = _omitted_value(field) not in (None, _omitted_value(new_field))
-        if with_defaults and omits_defaults(owner) and has_new_default:
-            return f"the default of {key}"
-    return None
-
-
-def _omitted_value(field: inspect.Field) -> str | None:
-    """Describe the value that `omit_defaults` does not store. Of factories, it knows only three."""
-    if field.default_factory in (list, dict, set):
-        return "an empty collection"
-    return None if field.default is msgspec.NODEFAULT else repr(field.default)
-
-
-def _compare_enums(old: Any, new: Any) -> None:
-    """Reject a value that has passed from one member to another, as `auto()` lets happen."""
-    before, after = _enums(old), _enums(new)
-    for name in sorted(before.keys() & after.keys()):
-        was, now = before[name], after[name]
-        for member in sorted(was.keys() & now.keys()):
-            is_reused = was[member] in now.values() or now[member] in was.values()
-            if was[member] != now[member] and is_reused:
-                raise ReleaseError(
-                    f"{name}.{member} was {was[member]!r} and is now {now[member]!r}, so stored "
-                    "values would mean another member. Give each member its earlier value "
-                    "explicitly, or rename that class and convert its data in `migrate`"
-                )
-
-
-def _enums(state: Any) -> dict[str, dict[str, object]]:
-    """Return the value of each member of the enums in a State and its methods, by name."""
-    roots = (type(state), types_of_apply(state)[0], *_unconverted_types(state))
-    return {
-        kind.cls.__name__: {name: member.value for name, member in kind.cls.__members__.items()}
-        for root in roots
-        for kind in types_in(root)
-        if isinstance(kind, inspect.EnumType)
-    }
-
-
-def _fields(roots: Sequence[Any]) -> Iterator[tuple[str, HasFields, int, inspect.Field]]:
-    """Yield each field at any depth: "Class.field", its class, its position, and itself."""
-    for owner in (kind for root in roots for kind in types_in(root)):
-        if isinstance(owner, HasFields) and not hasattr(owner.cls, "__command__"):
-            for place, field in enumerate(owner.fields):
-                yield f"{owner.cls.__name__}.{field.name}", owner, place, field
 
 
 def _check_determinism(kind: type, old: Any, number: int) -> None:

@@ -7,6 +7,7 @@ decoded, so this also works where no valid value can be made up. The cases are:
 - A list or a dict keeps the order of what was a set, which differs between members.
 - A float rounds what was a large int.
 - A field that `omit_defaults` has left out gets another default, or none.
+- Another class takes an enum's values or a tuple's positions to mean something else.
 """
 
 from collections.abc import Callable, Iterator
@@ -22,8 +23,10 @@ from msgspec import inspect, msgpack
 from wraft.core._commands import types_of_apply
 from wraft.core._release.authoring import ReleaseError
 from wraft.core._release.authoring.examples import example_commands, example_states
+from wraft.core._release.authoring.meanings import changed_meaning, counterparts
 from wraft.core._values.annotations import (
     HasFields,
+    is_array,
     members_of,
     omits_defaults,
     omitted_default,
@@ -58,16 +61,14 @@ def check_state_survives(old: Any, version: int, kind: type) -> None:
     if isinstance(old, SnapshotState):
         return
     change = _Change(type(old), kind, kind, "migrate", version)
-    for data, _ in example_states(old):
-        change.check(decode_builtins(data), keeps_ints=True)
+    change.check([decode_builtins(data) for data, _ in example_states(old)], keeps_ints=True)
 
 
 def check_commands_survive(old: Any, version: int, new: Any) -> None:
     """Like `check_state_survives`, for the arguments of commands."""
     old_type, new_type = types_of_apply(old)[0], types_of_apply(new)[0]
     change = _Change(old_type, new_type, type(new), "migrate_command", version)
-    for command, _ in example_commands(old_type):
-        change.check(command, keeps_ints=False)
+    change.check([command for command, _ in example_commands(old_type)], keeps_ints=False)
 
 
 class _Change:
@@ -75,16 +76,34 @@ class _Change:
 
     def __init__(self, old: Any, new: Any, owner: type, hook: str, version: int) -> None:
         self._old, self._new = type_or_any(old), type_or_any(new)
+        self._pairs = list(counterparts(old, new))
         self._sparse = list(filter(omits_defaults, types_in(self._old)))
         self._hook = isolated(owner, getattr(owner, hook, lambda stored, _: stored))
         self._version = version
         self._where = f"in `{hook}`, under `if version < {version + 1}:`"
 
-    def check(self, stored: Any, *, keeps_ints: bool) -> None:
-        """Check variants of one example.
+    def check(self, examples: list[Any], *, keeps_ints: bool) -> None:
+        """Check made-up data of the old type.
 
         :param keeps_ints: an int stays one in a float field, as in a State (`schema`)
         """
+        for example in examples:
+            self._check_variants(example, keeps_ints=keeps_ints)
+        change = changed_meaning(self._pairs, with_defaults=False)
+        if change and not any(map(self._is_converted, examples)):
+            raise ReleaseError(
+                f"The data of release {self._version} relies on {change.description}. "
+                f"{change.remedy}, or convert that data {self._where}"
+            )
+
+    def _is_converted(self, example: Any) -> bool:
+        stored = _as_stored(_edited(example, self._old, _with_distinct_fields))
+        try:
+            return bool(_as_stored(self._hook(_as_stored(stored), self._version)) != stored)
+        except Exception:  # noqa: BLE001 - the user's code, which `compatibility` has judged
+            return True
+
+    def _check_variants(self, stored: Any, *, keeps_ints: bool) -> None:
         convert = partial(self._convert, stored)
         for part in convert(_with_duplicates):
             if isinstance(part.kind, _SETS) and _has_duplicates(part.value):
@@ -264,6 +283,17 @@ def _with_two_items(stored: Any, kind: inspect.Type, step: int) -> Any:
     if not isinstance(kind, _SETS) or not stored or kind.max_length == 1:
         return stored
     return [stored[0], _edited(stored[0], kind.item_type, _with_other_value)][::step]
+
+
+def _with_distinct_fields(stored: Any, kind: inspect.Type) -> Any:
+    """Vary the fields of an array, so that reordering them changes it."""
+    if not (isinstance(kind, HasFields) and is_array(kind)):
+        return stored
+    items = list(stored)
+    for place, item_type in zip(range(len(items)), _item_types(kind), strict=False):
+        for _ in range(place):
+            items[place] = _edited(items[place], item_type, _with_other_value)
+    return items
 
 
 def _with_other_int(stored: Any, kind: inspect.Type) -> Any:
