@@ -67,7 +67,7 @@ async def test_a_json_command_returns_the_result_of_apply(member: Member[Any]) -
     assert await result(member, GetState(10, local=True)) == {"items": {"k": "v"}}
     failed = await failure(member, propose({"type": "unknown"}))
     assert failed.code == ExitCode.FAILED
-    assert "not a command of tests.keyvalue:KeyValue: " in str(failed)
+    assert "not a valid command of tests.keyvalue:KeyValue: " in str(failed)
 
 
 async def test_the_report_describes_the_member_and_its_process(tmp_path: Path) -> None:

@@ -59,7 +59,7 @@ class Propose(Request[bytes], frozen=True):
         try:
             return _decode_json(member.command_type, self.command)
         except msgspec.MsgspecError as error:
-            raise NodeError(f"not a command of {member.state_reference}: {error}") from error
+            raise NodeError(f"not a valid command of {member.state_reference}: {error}") from error
 
 
 def _decode_json(kind: Any, data: bytes) -> Any:
