@@ -38,6 +38,11 @@ class Notes(Struct):
         self.texts[name] = "x" * length
 
     @command
+    def slip(self, context: Context, kind: str) -> None:
+        values = {"none": None, "huge": 2**70, "range": range(3), "surrogate": "\ud800"}
+        self.texts["wrong"] = values[kind]
+
+    @command
     def remove(self, context: Context, name: str, seen: str) -> None:
         """Like a careful app's deletion, this is as large as what it deletes."""
         if self.texts.get(name) == seen:
@@ -98,6 +103,21 @@ async def test_every_member_is_warned_and_can_follow_the_advice(room: Room) -> N
         await eventually(lambda: not ann.status().quota.alarm and not bob.status().quota.alarm)
         await ann.propose(Notes.put("more", LARGE))
         assert await bob.read(lambda notes: list(notes.texts)) == ["1", "2", "3", "more"]
+
+
+@pytest.mark.parametrize("kind", ["none", "huge", "range", "surrogate"])
+async def test_the_limit_holds_while_the_state_has_an_unstorable_value(
+    room: Room, kind: str
+) -> None:
+    await room.add_keeper(limits=limit(1_000_000))
+    async with visit(room, "ann") as ann:
+        await ann.propose(Notes.slip(kind))
+        for number in range(4):
+            await ann.propose(Notes.put(str(number), LARGE))
+        with pytest.raises(QuotaExceeded):
+            await ann.propose(Notes.put("more", LARGE))
+        await ann.propose(Notes.remove("0", LARGE))
+        await ann.propose(Notes.put("more", LARGE))
 
 
 async def test_concurrent_writers_cannot_exceed_the_smallest_limit(room: Room) -> None:

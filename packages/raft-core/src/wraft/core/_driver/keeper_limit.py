@@ -208,7 +208,7 @@ class KeeperLimit(Timed):
 def _size_of(machine: StateMachine) -> int:
     """Return the bytes that the state and its timers take in a snapshot."""
     timers = sum(len(timer.command) for timer in machine.timeline.timers.values())
-    return len(machine.programs.active.serializer.save()) + timers
+    return machine.programs.active.serializer.size() + timers
 
 
 def _groups(machine: StateMachine, batch: SessionCommands, size: int) -> Iterator[tuple[int, int]]:

@@ -14,7 +14,7 @@ from wraft.core._values.exact_types import doubtful_parts
 from wraft.core._values.isolation import isolated
 from wraft.core._values.schema import StateDecoder
 from wraft.core._values.structure import field_names
-from wraft.core._values.unstorable import unencodable_field
+from wraft.core._values.unstorable import ENCODE_ERRORS, encoded_size, unencodable_field
 from wraft.core._wire.decoding import may_be_deep, require_shallow
 from wraft.core.errors import InvalidState
 from wraft.core.interfaces import SnapshotState
@@ -38,6 +38,10 @@ class Serializer(Protocol):
         """
         ...
 
+    def size(self) -> int:
+        """Return the length of what `save` encodes, or an estimate if a value cannot be stored."""
+        ...
+
     def load(self, data: bytes, /) -> None: ...
 
 
@@ -45,6 +49,9 @@ class _OwnMethods:
     def __init__(self, state: SnapshotState) -> None:
         self.save: Callable[[], bytes] = isolated(type(state), state.snapshot)
         self.load: Callable[[bytes], None] = isolated(type(state), state.restore)
+
+    def size(self) -> int:
+        return len(self.save())
 
 
 class _Fields:
@@ -76,6 +83,10 @@ class _Fields:
                 self._verify(data, meter)
             meter.add_bytes(data)
         return with_version(data, self._version) if self._version else data
+
+    def size(self) -> int:
+        version = with_version(b"", self._version) if self._version else b""
+        return len(version) + encoded_size(self._state)
 
     def _is_known_to_survive(self, meter: ProgressMeter) -> bool:
         if (parts := doubtful_parts(self._state, meter)) is None:
@@ -146,7 +157,7 @@ def serializer_of(
         serializer.check()
     except ValueChanged as error:
         raise InvalidState(str(error)) from None
-    except (TypeError, ValueError, AttributeError, NotImplementedError) as error:
+    except (*ENCODE_ERRORS, NotImplementedError) as error:
         raise InvalidState(
             f"{unencodable_field(state, type(state).__name__)} cannot be saved ({error}): give "
             "each field a value of the type in its annotation"

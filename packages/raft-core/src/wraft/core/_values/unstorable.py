@@ -2,7 +2,7 @@
 
 Python does not enforce annotations, and checking the whole state after each command would be too
 slow. Such a value therefore stays until a command or `migrate` removes it. Meanwhile the log
-holds the data, and these functions let it be exported and passed on to the next release.
+holds the data, and these functions let it be measured, exported and passed on to the next release.
 """
 
 from collections.abc import Callable, Collection, Iterable, Mapping
@@ -21,10 +21,10 @@ from wraft.core._values.coercions import ValueChanged
 from wraft.core._values.cycles import encode, require_acyclic
 from wraft.core._values.equality import difference
 from wraft.core._values.schema import StoredKey, as_key, fields_by_name
-from wraft.core._values.structure import field_names, is_mutable
+from wraft.core._values.structure import field_names, is_mutable, parts_of
 from wraft.core._wire.decoding import MsgpackDecoder
 
-_ENCODE_ERRORS: Final = (TypeError, ValueError, OverflowError, AttributeError, RecursionError)
+ENCODE_ERRORS: Final = (TypeError, ValueError, OverflowError, AttributeError, RecursionError)
 _decode_builtins: Final = MsgpackDecoder(Any).decode
 
 _SCALARS: Final[dict[type, Any]] = {
@@ -53,9 +53,25 @@ def unencodable_field(state: Any, name: str) -> str:
         for field in field_names(type(state)):
             try:
                 encode(getattr(state, field))
-            except _ENCODE_ERRORS:
+            except ENCODE_ERRORS:
                 return f"{name}.{field}"
     return name
+
+
+def encoded_size(value: object) -> int:
+    """Return the length of a value's encoding, leaving out only what cannot be encoded."""
+    size, waiting, broken = 0, [value], set[int]()
+    while waiting:
+        part = waiting.pop()
+        if id(part) in broken:  # It contains itself.
+            continue
+        try:
+            size += len(encode(part))
+        except ENCODE_ERRORS:
+            broken.add(id(part))
+            size += len(part) if isinstance(part, str) else 0
+            waiting += parts_of(part)
+    return size
 
 
 def export_json(state: Any, to_json: Callable[[Any], bytes] = msgspec.json.encode) -> bytes:
@@ -64,7 +80,7 @@ def export_json(state: Any, to_json: Callable[[Any], bytes] = msgspec.json.encod
     :raises TypeError, AttributeError, RecursionError: it has no fields, lacks one, or has a cycle
     """
     require_acyclic(state)
-    with suppress(*_ENCODE_ERRORS):
+    with suppress(*ENCODE_ERRORS):
         return to_json(state)
     field_names(type(state))
     stored = to_stored(state, inspect.type_info(type(state)), Origins())
@@ -72,7 +88,7 @@ def export_json(state: Any, to_json: Callable[[Any], bytes] = msgspec.json.encod
 
 
 def _readable(value: Any, to_json: Callable[[Any], bytes]) -> Any:
-    with suppress(*_ENCODE_ERRORS):
+    with suppress(*ENCODE_ERRORS):
         return msgspec.Raw(to_json(value))
     if isinstance(value, Mapping):
         return {_text(key): _readable(item, to_json) for key, item in value.items()}
@@ -130,7 +146,7 @@ def _to_stored(value: Any, kind: inspect.Type, origins: Origins) -> Any:
         ):
             return list(map(to_stored, value, kinds, repeat(origins)))
         if type(value) is _scalar_of(member):
-            with suppress(*_ENCODE_ERRORS):
+            with suppress(*ENCODE_ERRORS):
                 if not difference(value, MsgpackDecoder(type(value)).decode(encode(value)), ""):
                     return _decode_builtins(encode(value))
     return value
@@ -172,7 +188,7 @@ def _from_stored(stored: Any, kind: inspect.Type, origins: Origins) -> Any:
             type(stored) in (str, int, bytes)
             or type(stored).__name__ == scalar.__name__ != "datetime"
         ):
-            with suppress(*_ENCODE_ERRORS):
+            with suppress(*ENCODE_ERRORS):
                 return MsgpackDecoder(scalar).decode(encode(stored))
     return stored
 
