@@ -70,12 +70,17 @@ def a_run_is_shown_in_all_windows_and_can_be_downloaded(bench: Cluster) -> None:
     expect(window.by_id("bench-stop")).to_be_focused()
     expect(second.by_id("bench-state")).to_contain_text("Running in wraft0: 64 at a time")
     expect(second.by_id("bench-start")).to_be_disabled()
+    # As if both windows had been clicked at the same time.
+    second.by_id("standard-start").evaluate("button => (button.disabled = false, button.click())")
+    refusal = second.page.locator("header .form-error")
+    expect(refusal).to_contain_text("a run is in progress in another window")
     expect(_card(third, "wraft0").locator("[data-fact=run]")).to_contain_text("50 % reads")
     expect(window.by_id("marks")).to_contain_text("s: measuring")
     expect(window.by_id("figure-p99")).to_contain_text(re.compile("[1-9]"))
     window.by_id("bench-stop").click()
     expect(window.by_id("bench-start")).to_be_visible()
     expect(window.by_id("bench-state")).to_have_text("No benchmark is running.")
+    expect(refusal).to_be_empty()
 
     expect(window.by_id("verdict")).to_contain_text(re.compile(r"^Linearizable \([1-9]"))
     expect(window.by_id("summary")).to_contain_text(

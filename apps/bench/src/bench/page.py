@@ -29,7 +29,7 @@ from bench.view.parts import panel
 from bench.view.raw_state import raw_state
 from bench.view.results import downloads, half_buttons, results
 from bench.view.scores import scores_panel
-from wraft.core import RaftError
+from wraft.core import RaftError, Refused
 from wraft.web import FullRoom, Root
 from wraft.web import html as h
 from wraft.web.app import PageOptions
@@ -53,7 +53,7 @@ class BenchPage:
         self._room = room
         self._runner = Runner(room, environment=environment(room.internals.durability))
         self._coordinator = Coordinator(room, self._runner)
-        self._start_error = ""
+        self._start_error: RaftError | None = None
         self._run = RunModel(self._runner)
         self._reporter = Reporter(room, self._run)
         self._form = RunForm(self._start, self._coordinator.stop)
@@ -88,6 +88,8 @@ class BenchPage:
             self._starts_when_complete = False
             self._start_standard()
         self._coordinator.update()
+        if isinstance(self._start_error, Refused) and self._room.state.run is None:
+            self._start_error = None  # The other window's run has ended.
         self._run.update()
         self._recent_writes.add(now, self._room.state.writes)
         self._reporter.update(now, visible=visible)
@@ -130,7 +132,8 @@ class BenchPage:
         form = self._form.view(running=is_busy, can_start=can_start)
         files = downloads(None if is_busy else self._coordinator.result, room)
         halves = None if is_busy else half_buttons(self._coordinator.halves, run)
-        error = h.p(self._start_error or None, class_="form-error", role="alert")
+        refusal = self._start_error and f"Your run did not start: {self._start_error}."
+        error = h.p(refusal, class_="form-error", role="alert")
         left = (
             scores_panel(room.state, members, self._start_standard, can_start=can_start),
             panel("run", "Choose the settings", form, halves, results(run), files),
@@ -161,20 +164,20 @@ class BenchPage:
         return panel("raw", "Raft state", details)
 
     def _start(self, plan: Plan) -> None:
-        self._start_error = ""
+        self._start_error = None
         with suppress(AlreadyRunning):  # a program has just started a run, which is shown instead
             self._coordinator.start(plan, self._on_outcome)
 
     def _start_standard(self) -> None:
-        self._start_error = ""
+        self._start_error = None
         with suppress(AlreadyRunning):
             self._coordinator.start_standard(self._on_outcome)
 
     def _on_outcome(self, outcome: Result | RaftError) -> None:
         if isinstance(outcome, RaftError):
-            self._start_error = f"Your run did not start: {outcome}."
+            self._start_error = outcome
 
     def _leave(self) -> None:
-        self._coordinator.stop()
+        self._coordinator.stop("its window left")
         self._task.cancel()
         self._room.internals.stop()
