@@ -1,11 +1,14 @@
 """One connection of the server over a real socket: frames, errors, pings and the log."""
 
+import gc
 import logging
 import time
+import tracemalloc
 from typing import Any
 
 import anyio
 import pytest
+from websockets.frames import Frame, Opcode
 
 from tests.unit.introducer.clients import TIMEOUT, Client, can_signal, event_of, join_both
 from tests.unit.introducer.simulated_server import ANN, BOB, CLEO, LEAVE, join, left, signal
@@ -72,6 +75,39 @@ async def test_a_broken_websocket_is_lost(end: Any, code: int) -> None:
         await end(bob)
         assert await ann.receive() == left(BOB, "lost")
         assert (await bob.wait_closed())[:2] == ([], code)
+
+
+LARGE = 200_000
+NO_FRAME = b"\xff" * 4
+
+
+@pytest.mark.parametrize(
+    "frame, rest",
+    [
+        (Frame(Opcode.TEXT, bytes(LARGE) + b"\xff"), b""),
+        (Frame(Opcode.TEXT, bytes(LARGE)), NO_FRAME),
+        (Frame(Opcode.TEXT, bytes(LARGE), fin=False), NO_FRAME),
+    ],
+    ids=["invalid text", "garbage after a message", "garbage after a fragment"],
+)
+async def test_a_broken_message_is_freed_without_a_garbage_collection(
+    frame: Frame, rest: bytes
+) -> None:
+    """No limit counts it, so many such clients could exhaust the memory between collections."""
+    data = frame.serialize(mask=True) + rest
+    async with introducer.serve() as server:
+        gc.disable()
+        tracemalloc.start()
+        try:
+            for _ in range(10):
+                async with Client(server) as client:
+                    client.websocket.transport.write(data)
+                    await client.websocket.wait_closed()
+            held = tracemalloc.take_snapshot().traces
+        finally:
+            tracemalloc.stop()
+            gc.enable()
+    assert sum(trace.size for trace in held if trace.size >= LARGE) < 5 * LARGE
 
 
 @pytest.mark.slow

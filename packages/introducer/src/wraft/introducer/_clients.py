@@ -299,6 +299,12 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
         else:
             super().process_event(event)
 
+    def set_connection_exc(self, exc: BaseException | None) -> None:
+        """The library keeps this error, so free the rejected message, which no limit counts."""
+        if isinstance(exc, UnicodeDecodeError):
+            exc.object, exc.args = b"", ()
+        super().set_connection_exc(exc and exc.with_traceback(None))
+
     def _fail(self, connection: ClientSocket, error: Exception) -> None:
         logger.error("failed %s", self._label, exc_info=error)
         connection.close(INTERNAL_ERROR)
