@@ -20,6 +20,10 @@ def test_a_harmless_upgrade_with_clean_stops_locks_nobody_out() -> None:
     assert not counts["replay differed"]
 
 
+def test_a_member_that_restarts_in_doubt_reports_no_error_before_it_can_connect() -> None:
+    assert not total_counts([88696014], PROFILES["clean-upgrades"])["replay differed"]
+
+
 @pytest.mark.nightly
 def test_undoing_an_upgrade_brings_back_all_acknowledged_writes() -> None:
     counts = total_counts(range(300), PROFILES["upgrades"])

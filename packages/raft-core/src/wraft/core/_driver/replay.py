@@ -84,7 +84,9 @@ class ReplayCheck(Timed):
         if raft.leadership is not None and self._led_term != raft.term:
             self._led_term = raft.term
             self.wake_by(now)  # All members wait for a leader's results.
-        is_alone = not raft.configuration.replicas & raft.connected
+        peers = raft.configuration.replicas - {raft.node_id}
+        # A member that has just started needs a moment to connect.
+        is_alone = not peers or (not peers & raft.connected and now >= self._since + timeout)
         is_overdue = now >= self._since + _DOUBT_TIMEOUTS * timeout
         if (evidence.difference or is_alone or is_overdue) and not health.may_adopt:
             health.may_adopt, health.abstains = True, False
