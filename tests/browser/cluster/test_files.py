@@ -120,7 +120,10 @@ def test_yesterdays_items_are_added_again_or_restored_as_a_new_list(windows: lis
     window.close()
     window.open(link, script=TOMORROW)
     window.wait_for("running")
-    window.clear()
+    # Any other change before the deletions would make the page keep a third version.
+    for rest in ["milk"], []:
+        window.page.locator(".destroy").first.dispatch_event("click")
+        window.expect_titles(*rest)
     window.add("bread")
     window.choose("earlier-versions")
     expect(window.by_id("restore-version")).to_have_count(2)
