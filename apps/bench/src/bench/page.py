@@ -132,7 +132,7 @@ class BenchPage:
         form = self._form.view(running=is_busy, can_start=can_start)
         files = downloads(None if is_busy else self._coordinator.result, room)
         halves = None if is_busy else half_buttons(self._coordinator.halves, run)
-        refusal = self._start_error and f"Your run did not start: {self._start_error}."
+        refusal = f"Your run did not start: {self._start_error}." if self._start_error else None
         error = h.p(refusal, class_="form-error", role="alert")
         left = (
             scores_panel(room.state, members, self._start_standard, can_start=can_start),
