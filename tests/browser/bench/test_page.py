@@ -135,6 +135,9 @@ def faults_affect_the_member_of_their_window(bench: Cluster) -> None:
     expect(isolated.by_id("countdown")).to_contain_text("Isolated for")
     bench.wait_for_leader(others)
     expect(isolated.by_id("drop-link")).to_have_count(0)
+    # By now, a page whose peers had really gone would offer to continue without them.
+    expect(isolated.by_id("countdown")).to_have_text(re.compile(r"for (10\d|\d\d) more"))
+    expect(isolated.page.get_by_text("is paused")).to_have_count(0)
     isolated.by_id("isolate-seconds").fill("0.1")
     isolated.by_id("isolate").click()
     expect(isolated.by_id("drop-link")).to_have_count(2)

@@ -241,8 +241,9 @@ class Presenter:
             self.room.pending.watch()  # for changes from before a reload
             is_cut_off = self.handover is not None and self.handover.is_out_of_reach(status)
             would_fork = is_cut_off or bool(self.rotation.replacement(status))
-            # In the demo, the missing windows are one click away.
-            self.menu.poll(status, would_fork=would_fork or document.settings.is_demo)
+            # The others are one click away in the demo, and return when an isolation ends.
+            is_temporary = document.settings.is_demo or self.room.internals.isolated_for > 0
+            self.menu.poll(status, would_fork=would_fork or is_temporary)
         facts = self._facts()
         if self.handover is not None and facts.has_pending and not document.is_hidden():
             self.handover.placement.poll(status)
