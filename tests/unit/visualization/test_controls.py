@@ -188,8 +188,10 @@ def test_a_cluster_that_was_stopped_completely_can_start_again(url: str) -> None
     for member in MEMBERS:
         window.press(f"S{member}", "Stop")
     window.press(*["Step"] * 12)
+    assert window.text("now").startswith("All members are stopped")
     for member in MEMBERS:
         window.press(f"S{member}", "Start")
+        assert window.text("now").startswith(f"S{member} ")
     window.press("Play")
     window.play()
     assert window.controls.world.leader() is not None

@@ -27,6 +27,7 @@ _INTERRUPTED = (
 _BETWEEN_STEPS = (
     "The scene is between steps {0} and {1}. Continue to reach step {1}, or go back to step {0}."
 )
+_ALL_STOPPED = "All members are stopped, so nothing can happen. Select one, and start it."
 _LOGS = (
     "Colours are terms. Filled entries are committed, as far as the member knows. M: who the "
     "members are. A dot: the empty entry of a new leader."
@@ -45,6 +46,8 @@ def layout(controls: Controls) -> Callable[[], h.Child]:
     """Render the panels, and return a view that redraws only the circle between them."""
     events = reversed(controls.player.story)
     story = [_event(controls, event.text, event.source) for _, event in events]
+    if not controls.world.running():
+        story.insert(0, _ALL_STOPPED)
     # A screen reader could not keep up with a history that plays.
     now = h.p(story[:1], id="now", aria_live="off" if controls.playing else "polite")
     below = h.div(now, _playback(controls), _legend(), key="below")
