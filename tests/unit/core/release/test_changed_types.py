@@ -181,6 +181,17 @@ def test_renaming_a_class_does_not_let_old_clients_misread_it(
 
 
 @pytest.mark.parametrize("swap", SWAPS)
+def test_a_result_with_another_meaning_needs_another_command(author: Author, swap: str) -> None:
+    old, new, problem, _ = SWAPS[swap]
+    command = "\n    @command\n    def {}(self) -> {}: ...\n".format
+    author.release(with_class(old, shop(command("take", "Old"))))
+    with pytest.raises(ReleaseError, match=f"`take`.*{problem}.*add another command"):
+        author.release(with_class(new, shop(command("take", "New"))))
+    followed = shop(command("take", "Old") + command("take_new", "New"))
+    assert "made release 2" in author.release(with_class(f"{old}\n{new}", followed))
+
+
+@pytest.mark.parametrize("swap", SWAPS)
 def test_a_class_can_be_renamed_if_it_keeps_its_meaning(author: Author, swap: str) -> None:
     source = with_class(SWAPS[swap][0], shop(field="Old", parameter="Old", result="Old"))
     author.release(source)
