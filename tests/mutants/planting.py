@@ -87,8 +87,10 @@ class Checkout:
         """Run pytest in the copy. Return its exit code and output."""
         sources = [*self.root.glob("packages/*/src"), *self.root.glob("apps/*/src")]
         inherited = {key: value for key, value in os.environ.items() if "PYTEST" not in key}
+        # The fixtures may have to build a site, for which the caller's timeout allows.
+        options = ("--quiet", "--tb=short", "-o", "timeout_func_only=true")
         process = subprocess.Popen(
-            [sys.executable, "-m", "pytest", "--quiet", "--tb=short", *arguments],
+            [sys.executable, "-m", "pytest", *options, *arguments],
             cwd=self.root,
             env={**inherited, "PYTHONPATH": os.pathsep.join(map(str, sources))},
             stdout=subprocess.PIPE,

@@ -26,6 +26,7 @@ def test_the_cited_test_catches_the_bug(mutant: Mutant, checkout: Checkout) -> N
     assert code == pytest.ExitCode.TESTS_FAILED
     assert re.search(r"\b1 failed", output), "only a fixture has failed"
     assert not re.search("NameError|ImportError", output), "any test would catch this bug"
+    assert "from pytest-timeout" not in output, "a slow machine fails in the same way"
 
 
 @pytest.mark.parametrize("test", TESTS)
