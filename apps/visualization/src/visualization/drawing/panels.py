@@ -27,7 +27,7 @@ _INTERRUPTED = (
 _BETWEEN_STEPS = (
     "The scene is between steps {0} and {1}. Continue to reach step {1}, or go back to step {0}."
 )
-_ALL_STOPPED = "All members are stopped, so nothing can happen. Select one, and start it."
+_ALL_STOPPED = "All members are stopped. To continue, select one and start it."
 _LOGS = (
     "Colours are terms. Filled entries are committed, as far as the member knows. M: who the "
     "members are. A dot: the empty entry of a new leader."
