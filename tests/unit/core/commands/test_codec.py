@@ -3,12 +3,16 @@
 from typing import Any
 
 import pytest
-from msgspec import Struct
+from msgspec import DecodeError, Struct, msgpack
 
 from wraft.core import Context, command, query
 from wraft.core._commands.codec import Codec
 from wraft.core._commands.outcomes import command_failure, encode_failure
 from wraft.core.errors import CommandFailed
+
+
+class Range(Struct):
+    low: int = 0
 
 
 class Stock(Struct):
@@ -22,11 +26,24 @@ class Stock(Struct):
     def count(self, item: str) -> int:
         return self.counts.get(item, 0)
 
+    @query
+    def search(self, ranges: list[Range]) -> int:
+        return len(ranges)
+
 
 def test_a_query_arrives_as_it_was_sent() -> None:
     codec = Codec(Stock())
     sent, data = codec.encode_query(Stock.count("nails"))
     assert sent == codec.decode_query("count", data) == Stock.count("nails")
+
+
+def test_a_field_that_a_newer_client_adds_to_an_argument_is_not_ignored() -> None:
+    codec = Codec(Stock())
+    call = msgpack.decode(codec.encode_query(Stock.search([]))[1])
+    older = msgpack.encode(call | {"ranges": [{}]})
+    assert codec.decode_query("search", older) == Stock.search([Range()])
+    with pytest.raises(DecodeError, match=r"^Range has no field `high`$"):
+        codec.decode_query("search", msgpack.encode(call | {"ranges": [{"low": 1, "high": 2}]}))
 
 
 def test_a_command_is_not_a_query() -> None:

@@ -40,7 +40,7 @@ from wraft.core._values.isolation import (
     isolated,
     may_ignore_decimal_settings,
 )
-from wraft.core._values.schema import CommandDecoder
+from wraft.core._values.schema import CommandDecoder, SchemaMismatch
 from wraft.core._values.unstorable import unencodable_field
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core._wire.messages import FAILED
@@ -166,9 +166,14 @@ class Codec:
     def decode_query(self, name: str, data: bytes) -> Query[Any, Any]:
         """Decode a call of the query with this name.
 
-        :raises KeyError, msgspec.DecodeError: this State has no such query or arguments
+        :raises KeyError, msgspec.DecodeError: this State has no such query or arguments, or would
+            ignore a field within an argument
         """
-        query: Query[Any, Any] = self.run(_decoder(self.queries[name].call_type).decode, data)
+        decoder = _decoder(self.queries[name].call_type, self._kind)
+        try:
+            query: Query[Any, Any] = self.run(decoder.decode_all, (data,))[0]
+        except SchemaMismatch as error:  # The rest of its message is about stored commands.
+            raise msgspec.DecodeError(str(error).partition(", which is stored")[0]) from None
         return query
 
     def encode_result(
@@ -219,7 +224,7 @@ class Codec:
             return error
 
 
-_decoder: Final[Callable[[Any], MsgpackDecoder[Any]]] = cache(MsgpackDecoder)
+_decoder: Final[Callable[[Any, type], CommandDecoder[Any]]] = cache(CommandDecoder)
 
 
 def _change_in_transit(
