@@ -158,6 +158,26 @@ def test_a_renamed_class_with_another_meaning_needs_a_conversion(
     assert author.release(converting).startswith("made release 2")
 
 
+@pytest.mark.parametrize("place, hook", [("field", "migrate"), ("parameter", "migrate_command")])
+@pytest.mark.parametrize("swap", SWAPS)
+def test_converting_one_use_of_a_renamed_class_does_not_excuse_another(
+    author: Author, *, place: str, hook: str, swap: str
+) -> None:
+    old, new, problem, conversion = SWAPS[swap]
+    pair = "\nclass Pair(Struct):\n    left: {0}\n    right: {0} | None".format
+    author.release(with_class(old + pair("Old"), shop(**{place: "Pair"})))
+
+    def converting(*fields: str) -> str:
+        items = f"{{k: {conversion.format('v')} for k, v in value.items() if v and k in {fields}}}"
+        method = HOOK.format(name=hook, expression=f"value | {items}")
+        return with_class(new + pair("New"), shop(method, **{place: "Pair"}))
+
+    for field in "left", "right":
+        with pytest.raises(ReleaseError, match=f"{problem}.* in `{hook}`"):
+            author.release(converting(field))
+    assert author.release(converting("left", "right")).startswith("made release 2")
+
+
 @pytest.mark.parametrize("query", ["get(self) -> list[{}] | None", "get(self, like: {}) -> str"])
 @pytest.mark.parametrize(
     "old, new, problem",
@@ -202,7 +222,7 @@ def test_the_advice_for_a_changed_enum_covers_each_of_its_uses(author: Author) -
     old, new, _, conversion = SWAPS["enum"]
     author.release(with_class(old, shop(field="Old", parameter="Old", result="Old")))
     types = {"field": "New", "parameter": "New", "result": "New"}
-    with pytest.raises(ReleaseError, match=r"rename that class.*`migrate`.*_command`.*the methods"):
+    with pytest.raises(ReleaseError, match=r"rename that class.*`migrate`.*_command`.*the queries"):
         author.release(with_class(new, shop(**types)).replace("New", "Old"))
     hooks = "".join(
         HOOK.format(name=name, expression=conversion.format("value"))
@@ -216,3 +236,93 @@ def test_another_type_of_an_optional_parameter_of_a_query_gets_a_warning(author:
     author.release(shop().replace("get(self)", "get(self, first: int = 1)"))
     said = author.release(shop().replace("get(self)", "get(self, first: str = 'a')"))
     assert "can no longer call the query `get`" in said
+
+
+STATUS = "class Old(Enum):\n    OPEN = 1\n    PAID = 2"
+
+
+@pytest.mark.parametrize("place", ["field", "parameter", "result"])
+@pytest.mark.parametrize("name", ["Old", "New"])
+def test_a_new_member_of_an_enum_cannot_take_the_number_of_a_removed_one(
+    author: Author, place: str, name: str
+) -> None:
+    author.release(source := with_class(STATUS, shop(**{place: "Old"})))
+    source = source.replace("Old", name)
+    with pytest.raises(ReleaseError, match=r"2 was Old.PAID and is now DONE.*`PAID = DONE`"):
+        author.release(source.replace("PAID", "DONE"))
+    assert "made release 2" in author.release(source.replace("PAID = 2", "DONE = 2; PAID = DONE"))
+
+
+def test_a_member_of_an_enum_can_be_replaced_with_a_new_number(author: Author) -> None:
+    author.release(with_class(STATUS, shop(field="Old")))
+    hook = HOOK.format(name="migrate", expression="1")
+    replaced = with_class(STATUS.replace("PAID = 2", "DONE = 3"), shop(hook, field="Old"))
+    assert "made release 2" in author.release(replaced)
+
+
+def test_a_member_of_an_enum_can_be_renamed_if_its_value_is_a_string(author: Author) -> None:
+    words = STATUS.replace("1", "'open'").replace("2", "'paid'")
+    author.release(source := with_class(words, shop(field="Old", parameter="Old", result="Old")))
+    assert "made release 2" in author.release(source.replace("PAID", "DONE"))
+
+
+STATS = "class Old(Struct):\n    price: int\n    sold: int = 0"
+RENAMED = "class New(Struct):\n    price: {}\n    count: int = 0"
+SHIFTED = "class New(Enum):\n    DRAFT = 1\n    OPEN = 2\n    PAID = 3"
+
+
+@pytest.mark.parametrize(
+    "old, new, result, problem",
+    [
+        (STATUS, SHIFTED, "New", "Old.OPEN was 1"),
+        (STATS, RENAMED.format("int"), "New | None", "Old.sold"),
+        (STATS, RENAMED.format("int | None"), "New", "Old.sold"),
+        (STATS, RENAMED.format("float"), "New", "Old.sold"),
+        (STATS, "", "dict[str, int]", "the class Old"),
+        (STATS, "", "Any", "the class Old"),
+        (STATUS, "", "int", "the class Old"),
+        (SWAPS["tuple"][0], "", "list[int]", "the class Old"),
+    ],
+)
+def test_a_result_is_refused_if_old_clients_could_misread_any_value(
+    author: Author, *, old: str, new: str, result: str, problem: str
+) -> None:
+    author.release(with_class(old, shop(result="Old")))
+    changed = with_class(new, shop(result=result))
+    with pytest.raises(ReleaseError, match=f"`get`.*{problem}.*rename the query"):
+        author.release(changed)
+    assert "made release 2" in author.release(changed.replace("get(", "fetch("))
+
+
+@pytest.mark.parametrize(
+    "old, new",
+    [
+        (STATS, "class New(Struct):\n    cost: int"),
+        (SWAPS["tuple"][0], "class New(NamedTuple):\n    x: int\n    y: int"),
+    ],
+)
+def test_a_result_that_old_clients_can_never_read_gets_a_warning(
+    author: Author, old: str, new: str
+) -> None:
+    author.release(with_class(old, shop(result="Old")))
+    assert "cannot read the result" in author.release(with_class(new, shop(result="New")))
+
+
+def test_a_removed_parameter_does_not_excuse_a_misread_one(author: Author) -> None:
+    before = shop().replace("get(self)", "get(self, like: Old, first: int = 1)")
+    author.release(with_class(STATS, before))
+    after = shop().replace("get(self)", "get(self, like: New)")
+    with pytest.raises(ReleaseError, match=r"misread the arguments.*Old.sold"):
+        author.release(with_class(RENAMED.format("int"), after))
+    said = author.release(with_class(STATS, after.replace("New", "Old")))
+    assert "can no longer call the query `get`" in said
+
+
+def test_the_advice_for_a_changed_enum_in_the_result_of_a_command_works(author: Author) -> None:
+    old, new, _, _ = SWAPS["enum"]
+    source = shop("\n    @command\n    def take(self) -> Old: ...\n")
+    author.release(with_class(old, source))
+    with pytest.raises(ReleaseError, match="rename that class and keep the earlier class for"):
+        author.release(with_class(new.replace("New", "Old"), source))
+    source += "    @command\n    def take_new(self) -> New: ...\n"
+    assert "made release 2" in author.release(with_class(f"{old}\n{new}", source))

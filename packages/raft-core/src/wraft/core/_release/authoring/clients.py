@@ -8,8 +8,9 @@ one that would give them a wrong value is refused.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
+from itertools import starmap
 from typing import Any
 
 import msgspec
@@ -20,7 +21,7 @@ from wraft.core._release.authoring import ReleaseError, Say
 from wraft.core._release.authoring.compatibility import Loaded
 from wraft.core._release.authoring.examples import encode_example, example_commands, examples_of
 from wraft.core._release.authoring.meanings import Change, changed_meaning, counterparts
-from wraft.core._values.annotations import HasFields
+from wraft.core._values.annotations import HasFields, is_array
 from wraft.core._values.schema import decode_builtins
 
 
@@ -32,17 +33,16 @@ def check_clients(old: Loaded, new: Any, say: Say) -> None:
     clients = f"clients of release {old.number}"
     queries = queries_of(type(new))
     for name, query in queries_of(type(old.state)).items():
-        if name not in queries or not _fits(query.call_type, queries[name].call_type):
-            say(f"warning: {clients} can no longer call the query `{name}`")
-        elif change := _unnoticed_change(query.call_type, queries[name].call_type):
+        call = queries[name].call_type if name in queries else None
+        if call and (change := _misread_arguments(query.call_type, call)):
             raise ReleaseError(
                 f"The query `{name}` would misread the arguments of {clients}, which rely on "
                 f"{change.description}. {change.remedy}, or rename the query"
             )
+        if not (call and _fits(query.call_type, call)):
+            say(f"warning: {clients} can no longer call the query `{name}`")
     for name, expected, sent in _results(old, new):
-        if not _fits(sent, expected):
-            say(f"warning: {clients} cannot read the result of `{name}`")
-        elif change := _unnoticed_change(expected, sent):
+        if change := _misread_result(expected, sent):
             remedy = (
                 "rename the query"
                 if name in queries
@@ -52,6 +52,8 @@ def check_clients(old: Loaded, new: Any, say: Say) -> None:
                 f"The result of `{name}` would be misread by {clients}, which rely on "
                 f"{change.description}. {change.remedy}, or {remedy}"
             )
+        if not _fits(sent, expected):
+            say(f"warning: {clients} cannot read the result of `{name}`")
 
 
 def _results(old: Loaded, new: Any) -> Iterator[tuple[str, Any, Any]]:
@@ -93,13 +95,57 @@ def _fits(sent: Any, expected: Any) -> bool:
     return True
 
 
-def _unnoticed_change(old: Any, new: Any) -> Change | None:
-    """Find something at any depth of the old type that the new one lacks, or reads differently."""
-    pairs = list(counterparts(old, new))
-    for before, after in pairs:
-        if isinstance(before, HasFields) and isinstance(after, HasFields):
-            owner, names = before.cls.__name__, {field.encode_name for field in after.fields}
-            for field in before.fields:
-                if field.encode_name not in names:
-                    return Change(owner, f"{owner}.{field.encode_name}", "Keep that field")
-    return changed_meaning(pairs)
+def _misread_arguments(old: Any, new: Any) -> Change | None:
+    """Find something at any depth of the old type that the new one ignores, or reads differently.
+
+    That some values fail to decode is no excuse, here or in a result, because others may not.
+    """
+    pairs = list(counterparts(old, new, unless=_never_decodes))
+    lenient = (pair for pair in pairs if not getattr(pair[1], "forbid_unknown_fields", False))
+    return _first(starmap(_lost_field, lenient)) or changed_meaning(pairs)
+
+
+def _misread_result(old: Any, new: Any) -> Change | None:
+    """Find something at any depth of the old type that the new one lacks, or means differently."""
+    pairs = list(counterparts(old, new, unless=lambda old, new: _never_decodes(new, old)))
+    lost = (find(*pair) for pair in pairs for find in (_lost_field, _lost_class))
+    return _first(lost) or changed_meaning(pairs)
+
+
+def _first(changes: Iterable[Change | None]) -> Change | None:
+    return next(filter(None, changes), None)
+
+
+def _never_decodes(sent: inspect.Type, expected: inspect.Type) -> bool:
+    """Whether the expected class requires a field that the sent one lacks."""
+    if not (isinstance(sent, HasFields) and isinstance(expected, HasFields)):
+        return False
+    required = {field.encode_name for field in expected.fields if field.required}
+    names = {field.encode_name for field in sent.fields}
+    return len(required) > len(names) if is_array(sent) else not required <= names
+
+
+def _lost_field(old: inspect.Type, new: inspect.Type) -> Change | None:
+    if isinstance(old, HasFields) and isinstance(new, HasFields):
+        owner, names = old.cls.__name__, {field.encode_name for field in new.fields}
+        for field in old.fields:
+            if field.encode_name not in names:
+                return Change(owner, f"{owner}.{field.encode_name}", "Keep that field")
+    return None
+
+
+def _lost_class(old: inspect.Type, new: inspect.Type) -> Change | None:
+    if isinstance(old, HasFields | inspect.EnumType) and isinstance(new, _lookalikes(old)):
+        return Change(old.cls.__name__, f"the class {old.cls.__name__}", "Keep that class")
+    return None
+
+
+def _lookalikes(kind: HasFields | inspect.EnumType) -> tuple[type, ...]:
+    """Return the types without names whose values could decode as this class by coincidence."""
+    if isinstance(kind, inspect.EnumType):
+        has_names = all(isinstance(member.value, str) for member in kind.cls)
+        return () if has_names else (inspect.AnyType, inspect.IntType, inspect.LiteralType)
+    if is_array(kind):
+        return inspect.AnyType, inspect.TupleType, inspect.CollectionType
+    has_defaults = not all(field.required for field in kind.fields)
+    return (inspect.AnyType, inspect.DictType) if has_defaults else ()

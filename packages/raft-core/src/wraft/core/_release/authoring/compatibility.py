@@ -65,8 +65,10 @@ _FIELDS: Final = _Use("Stored data relies", "convert its data in `migrate`")
 _COMMANDS: Final = _Use(
     "Pending changes, timers and old clients rely", "convert its data in `migrate_command`"
 )
-_UNCONVERTED: Final = _Use(
-    "The queries and results of old clients rely", "rename the methods that take or return it"
+_QUERIES: Final = _Use("The queries of old clients rely", "rename the queries that use it")
+_RESULTS: Final = _Use(
+    "The results of old clients' commands rely",
+    "keep the earlier class for the commands that return it",
 )
 
 
@@ -199,22 +201,14 @@ def _compare_types(old: Any, new: Any) -> None:
 
 
 def _uses(state: Any) -> dict[_Use, Sequence[Any]]:
+    command_type, result_type = types_of_apply(state)
+    commands, queries = commands_of(type(state)).values(), queries_of(type(state)).values()
     return {
         _FIELDS: [type(state)],
-        _COMMANDS: types_of_apply(state)[:1],
-        _UNCONVERTED: _unconverted_types(state),
+        _COMMANDS: [command_type],
+        _QUERIES: [kind for query in queries for kind in (query.call_type, query.result_type)],
+        _RESULTS: [result_type, *(command.result_type for command in commands)],
     }
-
-
-def _unconverted_types(state: Any) -> list[Any]:
-    """Return the types of a State's queries and results."""
-    queries = queries_of(type(state)).values()
-    methods = [*commands_of(type(state)).values(), *queries]
-    return [
-        types_of_apply(state)[1],
-        *(method.result_type for method in methods),
-        *(query.call_type for query in queries),
-    ]
 
 
 def _check_determinism(kind: type, old: Any, number: int) -> None:

@@ -10,6 +10,7 @@ decoded, so this also works where no valid value can be made up. The cases are:
 - Another class takes an enum's values or a tuple's positions to mean something else.
 """
 
+from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from datetime import datetime, timedelta
@@ -89,19 +90,31 @@ class _Change:
         """
         for example in examples:
             self._check_variants(example, keeps_ints=keeps_ints)
-        change = changed_meaning(self._pairs, with_defaults=False)
-        if change and not any(map(self._is_converted, examples)):
-            raise ReleaseError(
-                f"The data of release {self._version} relies on {change.description}. "
-                f"{change.remedy}, or convert that data {self._where}"
-            )
+        for old, new in self._pairs:
+            change = changed_meaning([(old, new)], with_defaults=False)
+            if change and not self._converts(examples, old, new):
+                raise ReleaseError(
+                    f"The data of release {self._version} relies on {change.description}. "
+                    f"{change.remedy}, or convert that data {self._where}"
+                )
 
-    def _is_converted(self, example: Any) -> bool:
-        stored = _as_stored(_edited(example, self._old, _with_distinct_fields))
-        try:
-            return bool(_as_stored(self._hook(_as_stored(stored), self._version)) != stored)
-        except Exception:  # noqa: BLE001 - the user's code, which `compatibility` has judged
-            return True
+    def _converts(self, examples: list[Any], old: inspect.Type, new: inspect.Type) -> bool:
+        """Whether the hook changes some value in each place where `old` has become `new`."""
+        is_changed = defaultdict[str, bool](bool)
+        is_idle = True
+        for example in examples:
+            stored = _as_stored(_edited(example, self._old, _with_distinct_fields))
+            try:
+                converted = _as_stored(self._hook(_as_stored(stored), self._version))
+            except Exception:  # noqa: BLE001 - the user's code, which `compatibility` has judged
+                return True
+            is_idle &= converted == stored
+            after = _values_of(new, converted, self._new)
+            for path, values in _values_of(old, stored, self._old).items():
+                # The State's class or the command may have been renamed.
+                now = (after[other] for other in after if _inner(other) == _inner(path))
+                is_changed[path] |= next(now, None) != values
+        return not is_idle and all(is_changed.values())
 
     def _check_variants(self, stored: Any, *, keeps_ints: bool) -> None:
         convert = partial(self._convert, stored)
@@ -151,6 +164,19 @@ class _Change:
 
 def _as_stored(value: object) -> Any:
     return decode_builtins(msgpack.encode(value))
+
+
+def _values_of(kind: inspect.Type, stored: Any, root: inspect.Type) -> dict[str, list[Any]]:
+    """Return the values of one type within stored data, by their paths."""
+    values = defaultdict[str, list[Any]](list)
+    for part in _parts(stored, root, ""):
+        if part.kind is kind:
+            values[part.path].append(part.value)
+    return values
+
+
+def _inner(path: str) -> str:
+    return path.partition(".")[2]
 
 
 def _has_duplicates(items: list[Any]) -> bool:

@@ -4,7 +4,7 @@ An encoding has no class names, and may lack the names of fields and of an enum'
 relies on values, positions and defaults that the reader's type must share.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import product
 from typing import Any, NamedTuple, TypeAlias
 
@@ -49,13 +49,20 @@ def classes_in(roots: Sequence[Any]) -> dict[str, inspect.Type]:
     }
 
 
-def counterparts(old: Any, new: Any) -> Iterator[Pair]:
-    """Pair the types that two annotations have in the same place, whatever their names."""
+def counterparts(
+    old: Any, new: Any, *, unless: Callable[[inspect.Type, inspect.Type], bool] | None = None
+) -> Iterator[Pair]:
+    """Pair the types that two annotations have in the same place, whatever their names.
+
+    :param unless: excludes a pair, with the types within it
+    """
     waiting = [(type_or_any(old), type_or_any(new))]
     seen = set[tuple[int, int]]()
     while waiting:
         for before, after in product(*map(members_of, waiting.pop())):
-            if (id(before), id(after)) not in seen and not _are_distinct(before, after):
+            if (id(before), id(after)) in seen or _are_distinct(before, after):
+                continue
+            if not (unless and unless(before, after)):
                 seen.add((id(before), id(after)))
                 yield before, after
                 waiting += _parts(before, after)
@@ -65,9 +72,8 @@ def changed_meaning(pairs: Iterable[Pair], *, with_defaults: bool = True) -> Cha
     """Return the first value, position or default that has another meaning in the new type."""
     for old, new in pairs:
         if isinstance(old, inspect.EnumType) and isinstance(new, inspect.EnumType):
-            if found := _reused_value(old, new):
-                remedy = "Give each member its earlier value explicitly"
-                return Change(old.cls.__name__, found, remedy)
+            if change := _reused_value(old, new):
+                return change
         elif isinstance(old, HasFields) and isinstance(new, HasFields) and not _is_call(old):
             found = _changed_field(old, new, with_defaults=with_defaults)
             if found:
@@ -75,15 +81,27 @@ def changed_meaning(pairs: Iterable[Pair], *, with_defaults: bool = True) -> Cha
     return None
 
 
-def _reused_value(old: inspect.EnumType, new: inspect.EnumType) -> str | None:
+def _reused_value(old: inspect.EnumType, new: inspect.EnumType) -> Change | None:
     """Find a value that has passed from one member to another, as `auto()` lets happen."""
     was, now = (
         {name: member.value for name, member in kind.cls.__members__.items()} for kind in (old, new)
     )
+    owner = old.cls.__name__
     for name in sorted(was.keys() & now.keys()):
         if was[name] != now[name] and (was[name] in now.values() or now[name] in was.values()):
             values = f"was {was[name]!r} and is now {now[name]!r}"
-            return f"the values of an enum, but {old.cls.__name__}.{name} {values}"
+            remedy = "Give each member its earlier value explicitly"
+            return Change(owner, f"the values of an enum, but {owner}.{name} {values}", remedy)
+    kept = {was[name] for name in was.keys() & now.keys()}
+    for (name, value), (heir, reused) in product(was.items(), now.items()):
+        # A string says what it means. A number looks the same for a renamed and a replaced member.
+        if value == reused and value not in kept and not isinstance(value, str):
+            return Change(
+                owner,
+                f"the values of an enum, but {value!r} was {owner}.{name} and is now {heir}",
+                f"If you only renamed that member, add the alias `{name} = {heir}` below it. "
+                f"Otherwise give {heir} a value that no member has had",
+            )
     return None
 
 
