@@ -74,7 +74,7 @@ UPGRADE_BUGS = (
     Bug(
         "a leader marks no digest before it stops",
         "is_term_closed",
-        "return is_done or ",
+        "return self._marks.is_complete and ",
         "return True or ",
         ("no false alarm",),
         "clean-upgrades",

@@ -147,6 +147,21 @@ def test_a_leader_marks_its_last_commands_before_it_stops(script):
     assert script.read(script.follower) == {ACCEPTED: ACCEPTED}
 
 
+def test_a_stopping_leader_waits_for_a_majority_that_is_about_to_reconnect(script):
+    leader, cluster = script.leader, script.cluster
+    followers = [member.node_id for member in script.members if member is not leader]
+    for name in followers:
+        cluster.crash(name, clean=True)
+    script.run(1.0, lambda: not leader.raft.connected)
+    leader.submit(ACCEPTED, lambda _: None)
+    leader.driver.close_term()
+    for name in followers:
+        cluster.start(name)
+    script.run(1.0, lambda: leader.driver.is_term_closed)
+    script.restart(LIBRARIES["harmless"], *script.members)
+    assert script.read(script.follower) == {ACCEPTED: ACCEPTED}
+
+
 def test_commands_that_never_pause_are_marked_too(script):
     evidence = script.leader.driver.machine.evidence
     script.leader.driver.corruption.on_change = lambda _now: None  # No round marks them.

@@ -46,7 +46,6 @@ from wraft.core._consensus.effects import (
 from wraft.core._consensus.extensions.amnesia import own_incarnation
 from wraft.core._consensus.extensions.releases import outdated_members
 from wraft.core._consensus.log import Restored
-from wraft.core._consensus.quorum import is_quorum
 from wraft.core._consensus.raft import Raft
 from wraft.core._driver.activity_log import ActivityLog
 from wraft.core._driver.apply import Applier, known_outcomes, split_forwarded
@@ -544,12 +543,14 @@ class Driver:
 
     @property
     def is_term_closed(self) -> bool:
-        """Whether waiting after `close_term` would confirm nothing more."""
+        """Whether waiting after `close_term` would confirm nothing more.
+
+        A lost majority is no reason to stop waiting, because it may be about to reconnect.
+        """
         raft = self.raft
         if raft.leadership is None or not raft.leadership.is_closing or self.health.error:
             return True
-        is_done = self._marks.is_complete and raft.applied_index == raft.log.last_index
-        return is_done or not is_quorum(raft.configuration, raft.connected | {raft.node_id})
+        return self._marks.is_complete and raft.applied_index == raft.log.last_index
 
     def step_down(self) -> bool:
         """If this member is the leader, ask another voter to start an election.
