@@ -20,7 +20,8 @@ IN_BROWSERS := tests/browser tests/deploy
 # These tests are async, so they cannot share a process with those in which Playwright runs an event loop.
 ON_HOSTS := tests/headless/hosts
 # Chromium lowers the priority of hidden pages, so tests that ran alongside would starve them.
-ALONE := tests/browser/cluster/test_hidden_window.py
+# A starved benchmark makes so few writes that heartbeats distort their measured size.
+ALONE := tests/browser/cluster/test_hidden_window.py tests/browser/bench/test_make_bench.py
 # Tests that ran alongside would make the snapshots in these outlast the election timeout.
 AT_THE_QUOTA := tests/headless/test_quota.py
 # Even `make -n` executes a line that mentions $(MAKE), which would run the tests on that line.
@@ -161,14 +162,14 @@ nightly: python npm browser relays hosts servers ## run the nightly tests and ne
 	    --hypothesis-profile random --hypothesis-seed $(RUN_SEED) || failed=1; \
 	$(PYTEST) $(AT_THE_QUOTA) -m nightly || failed=1; \
 	echo "== Running the nightly tests in real browsers, three at a time"; \
-	$(PYTEST) $(IN_BROWSERS) --ignore $(ALONE) -m "nightly and browser" -n 3 || failed=1; \
+	$(PYTEST) $(IN_BROWSERS) $(ALONE:%=--ignore %) -m "nightly and browser" -n 3 || failed=1; \
 	$(PYTEST) $(ALONE) || failed=1; \
 	$(PYTEST) $(ON_HOSTS) -m browser -n 3 || failed=1; \
 	exit $$failed
 
 .PHONY: test-browsers
 test-browsers: python npm browser relays hosts ## run all browser tests in both Chromium and Firefox; takes an hour
-	@$(PYTEST) $(IN_BROWSERS) --ignore $(ALONE) -m browser -n 3 --browser chromium --browser firefox
+	@$(PYTEST) $(IN_BROWSERS) $(ALONE:%=--ignore %) -m browser -n 3 --browser chromium --browser firefox
 	@$(PYTEST) $(ALONE) --browser chromium --browser firefox
 	@$(PYTEST) $(ON_HOSTS) -m browser -n 3 --browser chromium --browser firefox
 

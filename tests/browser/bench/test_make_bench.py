@@ -40,7 +40,7 @@ def measured(site: Site, out: Path, browser: str) -> Report:
 
 
 @pytest.mark.nightly
-@pytest.mark.timeout(900)  # It takes over two minutes without other browser tests alongside.
+@pytest.mark.timeout(900)  # It takes over two minutes.
 def test_ours_and_the_limit_are_measured_in_one_run(
     site: Site, tmp_path: Path, browser_name: str
 ) -> None:
