@@ -19,6 +19,11 @@ DRIVER = shutil.which("WebKitWebDriver")
 BROWSERS = sorted(Path("/usr/lib").glob("*/webkit2gtk-4*/MiniBrowser"))
 
 
+class DriverService(Service):
+    def send_remote_shutdown_command(self) -> None:
+        """This driver answers 404, and Selenium leaks that response. A signal stops it anyway."""
+
+
 @pytest.fixture(scope="session")
 def webkit(display: str) -> Iterator[WebKitGTK]:
     """The driver of a window."""
@@ -27,7 +32,7 @@ def webkit(display: str) -> Iterator[WebKitGTK]:
     options = Options()
     options.binary_location = str(BROWSERS[-1])
     options.add_argument("--automation")
-    service = Service(DRIVER, env={**os.environ, "DISPLAY": display})
+    service = DriverService(DRIVER, env={**os.environ, "DISPLAY": display})
     with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
         driver = WebKitGTK(
             options=options, service=service
