@@ -404,20 +404,27 @@ def test_what_is_not_stored_cannot_change(
     "use", [{'Literal["S", "L"] = "S"': "Size = Size.S"}, {"item: int,": "item: int, size: Size,"}]
 )
 @pytest.mark.parametrize(
-    "members, is_safe", [("S M L", False), ("L S", False), ("S L XL", True), ("S LARGE", True)]
+    "members, problem",
+    [
+        ("S M L", "Size.L was 2 and is now"),
+        ("L S", "Size.L was 2 and is now"),
+        ("S XL", "2 was Size.L and is now XL"),
+        ("S L XL", None),
+        ({"S": 1, "LARGE": 2, "L": 2}, None),
+    ],
 )
 def test_a_stored_value_cannot_pass_to_another_member_of_an_enum(
-    tmp_path: Path, use: dict[str, str], members: str, is_safe: bool
+    tmp_path: Path, use: dict[str, str], members: object, problem: str | None
 ) -> None:
     project = Project(tmp_path / "store")
     size = "from enum import Enum\nSize = Enum('Size', 'S L')\n"
     project.edit({"class Item": f"{size}class Item", **use})
     project.run()
     project.edit({"'S L'": repr(members)})
-    if is_safe:
-        assert project.run().startswith("made release 2")
+    if problem:
+        assert problem in project.refusal()
     else:
-        assert "Size.L was 2 and is now" in project.refusal()
+        assert project.run().startswith("made release 2")
 
 
 def test_a_state_with_its_own_snapshots_gets_releases(tmp_path: Path) -> None:
