@@ -252,11 +252,11 @@ class Transaction:
             ((copies, allowances),) = self.database.execute(
                 "SELECT COUNT(*), SUM(allowance) FROM keeper_copies WHERE owner = ?", (owner,)
             )
-            # Each copy can grow by a step unchecked, and the rows lack this transaction's growth.
-            used = copies * (COPY_BYTES + 2 * _SHARE_STEP) + 2 * int(allowances or 0)
+            pending = sum(copy.unsaved_growth(owner) for copy in self._copies.values())
+            # Each copy can grow by a step unchecked.
+            used = copies * (COPY_BYTES + 2 * _SHARE_STEP) + 2 * (int(allowances or 0) + pending)
             share = space * self.limits.address_percent / 100
-            free = share - used - max(self._added_bytes, 0)
-            yield free, _headroom_of(share), "quota", _SHARE_USED
+            yield share - used, _headroom_of(share), "quota", _SHARE_USED
 
     def free_space(self, size: int) -> None:
         self._added_bytes -= size
@@ -310,6 +310,7 @@ class StoredCopy:
         # The bytes of its log and snapshot, and those of a snapshot that is not complete.
         self.used_bytes, self.incoming_bytes, self.allowance, self.day = counts
         self._stored = (self.state, *counts)
+        self._stored_allowance = self.allowance
         self._version = (number, secret, state, checksum)
         self._transaction = transaction
         self._execute = transaction.database.execute
@@ -337,6 +338,10 @@ class StoredCopy:
     def version(self) -> Version | None:
         """What `Transaction.versions` returns for this copy. None if its state has changed."""
         return self._version if self.state == self._stored[0] else None
+
+    def unsaved_growth(self, owner: int) -> int:
+        """Return what this transaction has added to the allowance, if the copy has this owner."""
+        return self.allowance - self._stored_allowance if owner == self._owner else 0
 
     def available_bytes(self) -> int:
         """Return `Copy.available_bytes`. This copy's own growth does not change it."""
