@@ -18,6 +18,7 @@ from wraft.core._state_machine import SessionCommands, StateMachine, encode_sess
 from wraft.core.errors import QuotaExceeded
 from wraft.core.memory import MemoryStorage
 from wraft.keeper import Limits
+from wraft.keeper._stored_copy import StoredCopy
 from wraft.transport.keeper import frames
 
 pytestmark = pytest.mark.real_clock
@@ -284,6 +285,38 @@ async def test_deleting_works_when_the_total_or_a_share_is_used_up(
             await bob.propose(Notes.remove(str(number), LARGE))
         assert await fill(bob) == count > 2
     assert server.statistics().stored_bytes <= total * percent / 100
+
+
+async def test_concurrent_deletions_do_not_block_the_snapshot_that_makes_room_for_them(
+    room: Room,
+) -> None:
+    await room.add_keeper(limits=replace(LIMITS, total_bytes=14_000_000, address_percent=100))
+    async with visit(room, "ann") as ann:
+        removals = [Notes.remove(str(number), LARGE) for number in range(await fill(ann))]
+        await asyncio.gather(*map(ann.propose, removals))
+        assert not ann.state.texts
+
+
+async def test_deleting_does_not_lower_the_limit_that_a_share_allows(
+    room: Room, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    limits = replace(LIMITS, total_bytes=60_000_000, address_percent=5)
+    server = (await room.add_keeper(limits=limits)).server
+    connect = partial(server.connect, address="192.0.2.1")
+    server.connect = lambda socket, _address: connect(socket)
+    reported, compute = [], StoredCopy.available_bytes
+    monkeypatch.setattr(
+        StoredCopy, "available_bytes", lambda copy: reported.append(compute(copy)) or reported[-1]
+    )
+    async with visit(room, "ann") as ann:
+        count = await fill(ann)
+        limit, full = ann.status().quota.quota_bytes, server.statistics().stored_bytes
+        reported.clear()
+        for number in range(count):
+            await ann.propose(Notes.remove(str(number), LARGE))
+        ann.admin.take_snapshot()
+        await eventually(lambda: server.statistics().stored_bytes < full / 2)
+    assert set(reported) == {limit}
 
 
 async def test_small_deletions_work_without_any_free_space(room: Room) -> None:

@@ -13,7 +13,13 @@ from collections.abc import Iterator
 from typing import Final
 
 from wraft.core._consensus.log import Snapshot
-from wraft.core._consensus.progress import REPLICATE, OutgoingSnapshot, PeerProgress
+from wraft.core._consensus.progress import (
+    PROBE,
+    REPLICATE,
+    SNAPSHOT,
+    OutgoingSnapshot,
+    PeerProgress,
+)
 from wraft.core._consensus.quorum import is_quorum
 from wraft.core._consensus.state import Leadership, RaftState
 from wraft.core._types import ELECTION_MASK, Index, NodeId, Term, is_keeper
@@ -160,7 +166,10 @@ def uploads(raft: RaftState, leadership: Leadership) -> Iterator[tuple[NodeId, O
         return
     for keeper in raft.keepers.connected:
         progress = leadership.progress.get(keeper)
-        if progress is None or progress.state is not REPLICATE:
+        if progress is None or progress.state is SNAPSHOT:
+            continue
+        # A keeper that is out of space stays in PROBE until this very snapshot has arrived.
+        if progress.state is PROBE and progress.match_index < raft.snapshot.index:
             continue
         upload = progress.upload
         if upload is None or (upload.is_complete and upload.encoded.index < raft.snapshot.index):
