@@ -4,6 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from wraft.testing import PROFILES, simulate
+from wraft.testing._simulation import world
 
 pytestmark = pytest.mark.slow
 
@@ -23,9 +24,26 @@ def test_a_kept_cluster_breaks_no_invariant(name: str, event: str) -> None:
     assert sum(simulate(seed, profile=PROFILES[name]).counts[event] for seed in SEEDS)
 
 
-def test_a_member_that_is_removed_during_its_candidacy_does_not_prevent_progress() -> None:
-    """It stops with a higher term than the leader's."""
-    assert simulate(45908670, steps=400, profile=PROFILES["keeper-changes"]).counts["change: done"]
+def test_a_member_that_is_removed_during_its_candidacy_does_not_prevent_progress(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """It stops with a higher term than the leader's. That is too rare to leave to a seed."""
+    has_converged, verdicts = world.has_converged, []
+
+    def also_with_higher_terms(cluster):
+        if not has_converged(cluster):
+            return False
+        rafts = [member.raft for member in cluster.members.values() if member.raft]
+        for removed in (raft for raft in rafts if raft.removed):
+            with monkeypatch.context() as patch:
+                patch.setattr(removed, "term", max(raft.term for raft in rafts) + 1)
+                verdicts.append(has_converged(cluster))
+        return True
+
+    monkeypatch.setattr(world, "has_converged", also_with_higher_terms)
+    for seed in SEEDS:
+        simulate(seed, profile=PROFILES["keeper-changes"])
+    assert set(verdicts) == {True}
 
 
 def test_all_members_give_a_command_the_same_context_and_run_each_timer_once() -> None:
