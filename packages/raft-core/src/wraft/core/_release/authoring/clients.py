@@ -136,7 +136,9 @@ def _lost_field(old: inspect.Type, new: inspect.Type) -> Change | None:
 
 def _lost_class(old: inspect.Type, new: inspect.Type) -> Change | None:
     if isinstance(old, HasFields | inspect.EnumType) and isinstance(new, _lookalikes(old)):
-        return Change(old.cls.__name__, f"the class {old.cls.__name__}", "Keep that class")
+        return Change(
+            old.cls.__name__, f"the class {old.cls.__name__}", "Keep returning that class"
+        )
     return None
 
 

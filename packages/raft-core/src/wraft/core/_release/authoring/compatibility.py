@@ -23,7 +23,7 @@ from wraft.core._release.authoring.examples import (
 )
 from wraft.core._release.authoring.losses import check_commands_survive, check_state_survives
 from wraft.core._release.authoring.meanings import changed_meaning, classes_in, namesakes
-from wraft.core._release.authoring.steps import check_steps, converts_again
+from wraft.core._release.authoring.steps import check_steps, condition_for, converts_again
 from wraft.core._release.catalog import app_name_of_class
 from wraft.core._values.equality import difference, state_difference
 from wraft.core._values.schema import (
@@ -38,7 +38,7 @@ _MIGRATE: Final = """. For example:
 
     @staticmethod
     def migrate(data: dict, version: int) -> dict:
-        if version < {}:
+        if {}:
             data["new_name"] = data.pop("old_name")
         return data
 """
@@ -47,7 +47,7 @@ _MIGRATE_COMMAND: Final = """. Convert it, or return None to drop it. For exampl
 
     @staticmethod
     def migrate_command(command: dict, version: int) -> dict | None:
-        if version < {} and command["type"] == "add":
+        if {} and command["type"] == "add":
             command["new_name"] = command.pop("old_name")
         return command
 """
@@ -80,35 +80,41 @@ class Loaded(NamedTuple):
     """Its empty state."""
 
 
-def check_migration(releases: Sequence[Loaded], release: Loaded, say: Say) -> None:
+def check_migration(
+    releases: Sequence[Loaded], release: Loaded, say: Say, *, is_saved: bool = False
+) -> None:
     """Check a release against those with a lower number.
 
+    :param is_saved: a missing step would have to be added in the next release
     :raises ReleaseError: existing data or timers would be lost, or be converted wrongly
     """
     number = release.number
     new = release.state
     kind = type(release.state)
     earlier = [release for release in reversed(releases) if release.number < number]
+    upcoming = number + 1 if is_saved else number
     for old in earlier:
+        condition = condition_for(old.number, upcoming)
         _compare_types(old.state, new)
         warn: Say = say if old.number == earlier[0].number else lambda _: None
-        _check_commands(old, new, warn)
-        check_commands_survive(old.state, old.number, new)
+        _check_commands(old, new, condition, warn)
+        check_commands_survive(old.state, old.number, new, condition)
     if hasattr(kind, "migrate_command"):
         _check_current_commands(release)
     if not isinstance(new, SnapshotState):  # Its `restore` reads a format that only the app knows.
-        _check_data(earlier, release, say)
+        _check_data(earlier, release, upcoming, say)
     check_steps(kind, number, [(old.number, type(old.state)) for old in earlier])
 
 
-def _check_data(earlier: Sequence[Loaded], release: Loaded, say: Say) -> None:
+def _check_data(earlier: Sequence[Loaded], release: Loaded, upcoming: int, say: Say) -> None:
     number, new = release
     kind = type(new)
     for old in earlier:
         if hasattr(kind, "migrate"):
             _check_determinism(kind, old.state, old.number)
-        _check_states(old.state, old.number, StateDecoder(kind, number), say)
-        check_state_survives(old.state, old.number, kind)
+        condition = condition_for(old.number, upcoming)
+        _check_states(old.state, old.number, StateDecoder(kind, number), condition, say)
+        check_state_survives(old.state, old.number, kind, condition)
     for previous in latest_before(earlier, number):
         for old in latest_before(earlier, previous.number):
             _compare_routes(old, previous, release, say)
@@ -221,7 +227,7 @@ def _check_determinism(kind: type, old: Any, number: int) -> None:
             )
 
 
-def _check_states(old: Any, number: int, decoder: StateDecoder, say: Say) -> None:
+def _check_states(old: Any, number: int, decoder: StateDecoder, condition: str, say: Say) -> None:
     for place, (data, is_valid) in enumerate(example_states(old)):
         try:
             if is_valid:
@@ -235,7 +241,7 @@ def _check_states(old: Any, number: int, decoder: StateDecoder, say: Say) -> Non
                 say(f"warning: test `migrate` yourself: it rejects made-up values ({cause})")
                 continue
             message = f"The State cannot load the data of release {number}: {error}"
-            message += ".\n" if is_from_migrate else _MIGRATE.format(number + 1)
+            message += ".\n" if is_from_migrate else _MIGRATE.format(condition)
             if place and cause:
                 message += (
                     f"\nThis data was made up: {decode_builtins(data)}\nIf real data never has "
@@ -244,7 +250,7 @@ def _check_states(old: Any, number: int, decoder: StateDecoder, say: Say) -> Non
             raise ReleaseError(message) from error
 
 
-def _check_commands(old: Loaded, new: Any, say: Say) -> None:
+def _check_commands(old: Loaded, new: Any, condition: str, say: Say) -> None:
     """Pending changes, timers and old clients still have the commands of earlier releases."""
     old_type, new_type = types_of_apply(old.state)[0], types_of_apply(new)[0]
     decoder: CommandDecoder[Any] = CommandDecoder(new_type)
@@ -262,12 +268,12 @@ def _check_commands(old: Loaded, new: Any, say: Say) -> None:
             raise ReleaseError(
                 f"The State no longer accepts the command {example} of release {old.number} "
                 f"({error}), which pending changes, timers and old clients may still have"
-                + _MIGRATE_COMMAND.format(old.number + 1)
+                + _MIGRATE_COMMAND.format(condition)
             ) from error
-        _check_defaults(old, type(new), example, command)
+        _check_defaults(old, type(new), example, command, condition)
 
 
-def _check_defaults(old: Loaded, kind: type, example: Any, converted: Any) -> None:
+def _check_defaults(old: Loaded, kind: type, example: Any, converted: Any, condition: str) -> None:
     """A command omits an argument that equals its default, even if the caller has passed it."""
     before, after = _defaults(type(old.state), example), _defaults(kind, converted)
     for name, default in before.items():
@@ -275,8 +281,7 @@ def _check_defaults(old: Loaded, kind: type, example: Any, converted: Any) -> No
             raise ReleaseError(
                 f"Commands such as {example} of release {old.number} rely on the default "
                 f"{name}={default!r}, which has changed. In `migrate_command`, give them the old "
-                f"value under `if version < {old.number + 1}:`, with "
-                f"command.setdefault({name!r}, {default!r})"
+                f"value under `if {condition}:`, with command.setdefault({name!r}, {default!r})"
             )
 
 

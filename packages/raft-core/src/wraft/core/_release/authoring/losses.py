@@ -54,34 +54,39 @@ class _Part(NamedTuple):
     """Whether it is in the key of a dict, or in the item of a set."""
 
 
-def check_state_survives(old: Any, version: int, kind: type) -> None:
+def check_state_survives(old: Any, version: int, kind: type, condition: str) -> None:
     """Check that a State class takes over the data of release `version` unchanged.
 
+    :param condition: the one to advise for a missing step
     :raises ReleaseError: it does not
     """
     if isinstance(old, SnapshotState):
         return
-    change = _Change(type(old), kind, kind, "migrate", version)
+    change = _Change(type(old), kind, kind, "migrate", version=version, condition=condition)
     change.check([decode_builtins(data) for data, _ in example_states(old)], keeps_ints=True)
 
 
-def check_commands_survive(old: Any, version: int, new: Any) -> None:
+def check_commands_survive(old: Any, version: int, new: Any, condition: str) -> None:
     """Like `check_state_survives`, for the arguments of commands."""
     old_type, new_type = types_of_apply(old)[0], types_of_apply(new)[0]
-    change = _Change(old_type, new_type, type(new), "migrate_command", version)
+    change = _Change(
+        old_type, new_type, type(new), "migrate_command", version=version, condition=condition
+    )
     change.check([command for command, _ in example_commands(old_type)], keeps_ints=False)
 
 
 class _Change:
     """The change from one type to another, through a hook of the State class `owner`."""
 
-    def __init__(self, old: Any, new: Any, owner: type, hook: str, version: int) -> None:
+    def __init__(
+        self, old: Any, new: Any, owner: type, hook: str, *, version: int, condition: str
+    ) -> None:
         self._old, self._new = type_or_any(old), type_or_any(new)
         self._pairs = list(counterparts(old, new))
         self._sparse = list(filter(omits_defaults, types_in(self._old)))
         self._hook = isolated(owner, getattr(owner, hook, lambda stored, _: stored))
         self._version = version
-        self._where = f"in `{hook}`, under `if version < {version + 1}:`"
+        self._where = f"in `{hook}`, under `if {condition}:`"
 
     def check(self, examples: list[Any], *, keeps_ints: bool) -> None:
         """Check made-up data of the old type.

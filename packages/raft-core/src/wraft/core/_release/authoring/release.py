@@ -79,7 +79,8 @@ def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> N
         check_migration(earlier, saved[name], say)
     if releases.is_released and not amends:
         _compare_modules(kind, code, releases.copies[releases.all[-1]])
-        check_migration(earlier, earlier[-1], lambda _: None)  # A merge may have added releases.
+        # A merge may have added releases.
+        check_migration(earlier, earlier[-1], lambda _: None, is_saved=True)
         if mode != "check":
             say(f"{title} has no changes since release {releases.number}")
     elif mode != "check":

@@ -115,6 +115,15 @@ def check_steps(kind: type, number: int, earlier: Sequence[tuple[int, type]]) ->
         )
 
 
+def condition_for(version: int, number: int) -> str:
+    """Return the condition of a step for the data of `version`, to be added in release `number`.
+
+    Releases are checked latest first, so those in between do not need the step. A range would
+    either skip them, which `check_steps` refuses, or change their data.
+    """
+    return f"version < {number}" if version == number - 1 else f"version == {version}"
+
+
 def converts_again(hook: str, number: int) -> ReleaseError:
     """Return the error for a step that also matches its own release."""
     problem = f"{hook} would convert data again that is already up to date"
