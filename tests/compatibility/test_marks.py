@@ -78,3 +78,9 @@ def test_a_snapshot_keeps_its_evidence():
         foreign_failure=15,
         undecided=16,
     )
+
+
+def test_a_snapshot_keeps_the_runtimes_of_its_undecided_entries():
+    machine = StateMachine(Words())
+    machine.restore(bytes.fromhex(kept("undecided.json")["snapshot"]))
+    assert machine.evidence.undecided_runtimes == [(Runtime(3, 4), 7), (Runtime(5, 6), 16)]

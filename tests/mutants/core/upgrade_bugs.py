@@ -87,4 +87,28 @@ UPGRADE_BUGS = (
         (),
         shown_by="test_a_leader_that_never_marked_raises_no_doubt_in_the_earlier_runtime",
     ),
+    Bug(
+        "a member takes the values in a snapshot for those of its own runtime",
+        "last_foreign_to",
+        "self.undecided_runtimes or ",
+        "",
+        (),
+        shown_by="test_installing_the_leaders_library_does_not_confirm_the_values_in_a_snapshot",
+    ),
+    Bug(
+        "a leader marks another runtime's values without their digest",
+        "_append",
+        "if foreign > self._marked and ",
+        "if False and ",
+        (),
+        shown_by="test_values_that_a_leader_serves_from_its_earlier_library_survive_its_crash",
+    ),
+    Bug(
+        "a member without a leader takes a snapshot of values that await their author",
+        "is_unconfirmed",
+        " or evidence.awaits_author",
+        "",
+        (),
+        shown_by="test_a_member_without_a_leader_keeps_the_log_of_unconfirmed_values",
+    ),
 )

@@ -189,3 +189,68 @@ def test_a_member_records_no_digest_of_another_runtimes_unconfirmed_commands(scr
     script.run(0.05)
     script.restart(ORIGINAL, *script.members, wait=0.0)
     assert script.follower.driver.health.error is None
+
+
+def commit_before_the_first_mark(script, on_reply):
+    """Let an upgraded leader commit a command before its first mark.
+
+    The old leader computes another value. Returns the old leader, the new one, and the third
+    member, which is down.
+    """
+    cluster, old, new = script.cluster, script.leader, script.follower
+    [third] = {*script.members} - {old, new}
+    script.restart(LIBRARIES["other values"], new)
+    old.driver.transfer_leadership(new.node_id, 1.0, lambda _: None)
+    script.run(1.0, lambda: new.raft.leadership)
+    cluster.crash(third.node_id)
+    new.submit(DISPUTED, on_reply)
+    new.driver.transfer_leadership(third.node_id, 1.0, lambda _: None)  # This delays its marks.
+    script.run(1.0, lambda: old.ledger.values)
+    assert old.ledger.values == {DISPUTED: DISPUTED}
+    return old, new, third
+
+
+def stop_with_a_snapshot(script, member):
+    member.take_snapshot()
+    script.run(0.05)
+    assert member.raft.snapshot.index == member.raft.applied_index
+    script.cluster.crash(member.node_id, clean=True)
+
+
+def test_installing_the_leaders_library_does_not_confirm_the_values_in_a_snapshot(script):
+    replies = []
+    old, new, third = commit_before_the_first_mark(script, replies.append)
+    stop_with_a_snapshot(script, old)
+    script.restart(LIBRARIES["other values"], third, wait=0.0)
+    script.run(3.0, lambda: replies)
+    assert new.position(replies[0]) == DISPUTED + 1
+    script.restart(ORIGINAL, new, third, wait=0.0)
+    script.restart(LIBRARIES["other values"], old, wait=4.0)
+    assert "may have had another effect" in str(script.read(old))
+    script.restart(LIBRARIES["other values"], new, third, wait=6.0)
+    assert [script.read(member) for member in script.members] == [{DISPUTED: DISPUTED + 1}] * 3
+
+
+def test_values_that_a_leader_serves_from_its_earlier_library_survive_its_crash(script):
+    old, new, third = commit_before_the_first_mark(script, lambda _: None)
+    stop_with_a_snapshot(script, old)
+    script.cluster.crash(new.node_id)
+    script.restart(LIBRARIES["other values"], old, third, wait=0.0)
+    script.run(4.0, lambda: old.driver.health.vouches)
+    old.submit(ACCEPTED, lambda _: None)  # Commands do not pause, so no digest is due.
+    assert script.read(old)[DISPUTED] == DISPUTED
+    script.cluster.crash(old.node_id)
+    script.restart(LIBRARIES["other values"], new, third, wait=4.0)
+    assert isinstance(script.read(new), StateFailed)
+    script.restart(LIBRARIES["other values"], old, wait=6.0)
+    assert [script.read(member)[DISPUTED] for member in script.members] == [DISPUTED] * 3
+
+
+def test_a_member_without_a_leader_keeps_the_log_of_unconfirmed_values(script):
+    old, new, third = commit_before_the_first_mark(script, lambda _: None)
+    script.cluster.crash(new.node_id)
+    script.run(2.0)
+    old.take_snapshot()
+    script.run(0.05)
+    script.restart(LIBRARIES["other values"], old, third, wait=4.0)
+    assert script.read(old) == {DISPUTED: DISPUTED + 1}

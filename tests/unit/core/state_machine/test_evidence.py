@@ -109,6 +109,20 @@ def test_a_first_mark_makes_its_leader_the_author_of_the_commands_that_it_covers
     assert replay.evidence.suspect_since
 
 
+def test_a_digest_of_the_earlier_runtimes_commands_leaves_no_doubt_about_the_later_ones():
+    replay = Replay(OLD)
+    replay.elect(NEW_LIBRARY)
+    replay.command()
+    replay.evidence.note_runtime(OLD)  # A snapshot, and then an upgrade.
+    replay.own, first = NEW_LIBRARY, replay.index
+    replay.command()
+    mark = Mark(Author(NEW_LIBRARY, has_digests=True), replay.evidence.marked, first, 0, b"same")
+    replay.noop(encode_mark(mark), (first, b"same"))
+    replay.mark(NEW_LIBRARY)
+    replay.elect(NEW_LIBRARY)
+    assert not replay.evidence.suspect_since
+
+
 def test_a_success_is_final_only_with_its_authors_runtime_or_a_mark():
     replay = Replay(NEW_PYTHON)
     replay.command()

@@ -54,7 +54,7 @@ def is_unconfirmed(raft: RaftState, machine: StateMachine) -> bool:
     evidence.note_runtime(machine.programs.runtime)
     # While the author of those commands leads, it has the data and will mark it.
     has_author = raft.leader is not None and evidence.term == raft.term
-    is_foreign = evidence.foreign_change or evidence.foreign_failure
+    is_foreign = evidence.foreign_change or evidence.foreign_failure or evidence.awaits_author
     return bool(evidence.suspect_since or (is_foreign and not has_author))
 
 

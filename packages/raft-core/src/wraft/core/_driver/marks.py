@@ -178,13 +178,18 @@ class Marks(Timed):
         # A successor must have the whole log to be elected. It marks the rest itself.
         if leadership is None or leadership.transfer is not None or self._author is None:
             return
-        digest = b""
+        evidence, digest = machine.evidence, b""
+        foreign = evidence.last_foreign_to(self._author, machine.programs.runtime)
+        if foreign > self._marked and not with_digest:
+            # Its values come from a snapshot, and a replay with its runtime may not reproduce them.
+            machine.note_digest(index)
+            with_digest = True
         if with_digest:
             self._digested = index
             if machine.noted_digest is not None and machine.noted_digest[0] == index:
                 digest = machine.noted_digest[1]
         after = min(self._marked, index)
-        failures = machine.evidence.checksum(after, index)
+        failures = evidence.checksum(after, index)
         self._put(Marked(encode_mark(Mark(self._author, after, index, failures, digest))))
         self._marked = max(self._marked, index)
         self._mark_by = inf

@@ -122,6 +122,8 @@ class Evidence(Struct, array_like=True):
     """The last entry after `marked` that has failed with another runtime than its author's."""
     undecided: Index = 0
     """The last entry that was applied with another runtime than its author's, or without one."""
+    undecided_runtimes: list[tuple[Runtime, Index]] = []
+    """The last such entry of each runtime. A snapshot outlives the runtime that computed it."""
 
     @classmethod
     def unknown(cls) -> Evidence:
@@ -138,6 +140,11 @@ class Evidence(Struct, array_like=True):
         author = self.author
         if author is not None and author.runtime != own and self.changed > self.noted:
             self.undecided = self.changed
+            self.undecided_runtimes = [
+                (runtime, last)
+                for runtime, last in self.undecided_runtimes
+                if runtime != own and last > self.marked
+            ] + [(own, self.changed)]
             if author.may_compute_otherwise(own):
                 self.foreign_change = self.changed
             if author.runtime and self.failures and self.failures[-1][0] > self.noted:
@@ -148,6 +155,18 @@ class Evidence(Struct, array_like=True):
         """Whether no later leader can refuse the unmarked commands that have succeeded here."""
         self.note_runtime(own)
         return self.author is None or (self.author.runtime == own and self.undecided <= self.marked)
+
+    @property
+    def awaits_author(self) -> bool:
+        """Whether the state has values that a leader with other libraries may yet mark."""
+        is_pending = self.author is not None and self.author.runtime is None
+        return is_pending and any(last > self.marked for _, last in self.undecided_runtimes)
+
+    def last_foreign_to(self, author: Author, own: Runtime) -> Index:
+        """Return the last undecided entry that only this author's digest can confirm, or 0."""
+        applied = self.undecided_runtimes or [(own, self.undecided)]  # As in an older snapshot.
+        foreign = (last for runtime, last in applied if author.may_compute_otherwise(runtime))
+        return max(foreign, default=0)
 
     def on_noop(self, entry: Entry, own: Runtime, digest: tuple[Index, bytes] | None) -> None:
         """Apply a NOOP.
@@ -169,8 +188,8 @@ class Evidence(Struct, array_like=True):
         is_pending = not mark.index and self.author and self.author.runtime != mark.author.runtime
         self.author = Author(None) if is_pending else mark.author
         if mark.index:
-            if self.undecided > self.marked and mark.author.may_compute_otherwise(own):
-                self.foreign_change = max(self.foreign_change, min(self.undecided, mark.index))
+            if (foreign := self.last_foreign_to(mark.author, own)) > self.marked:
+                self.foreign_change = max(self.foreign_change, min(foreign, mark.index))
             self._check_failures(mark, entry.index)
         if digest is not None and digest[0] == mark.index:
             self.check_digest(mark, entry.index, digest[1])
@@ -212,4 +231,5 @@ class Evidence(Struct, array_like=True):
         """Take the state as it is for the right one."""
         self.difference = None
         self.suspect_since = self.foreign_change = self.foreign_failure = 0
+        self.undecided_runtimes = []
         self.noted = self.changed
