@@ -217,7 +217,8 @@ def stop_with_a_snapshot(script, member):
     script.cluster.crash(member.node_id, clean=True)
 
 
-def test_installing_the_leaders_library_does_not_confirm_the_values_in_a_snapshot(script):
+def test_installing_the_leaders_library_does_not_confirm_the_values_in_a_snapshot():
+    script = Script()
     replies = []
     old, new, third = commit_before_the_first_mark(script, replies.append)
     stop_with_a_snapshot(script, old)
@@ -231,7 +232,8 @@ def test_installing_the_leaders_library_does_not_confirm_the_values_in_a_snapsho
     assert [script.read(member) for member in script.members] == [{DISPUTED: DISPUTED + 1}] * 3
 
 
-def test_values_that_a_leader_serves_from_its_earlier_library_survive_its_crash(script):
+def test_values_that_a_leader_serves_from_its_earlier_library_survive_its_crash():
+    script = Script()
     old, new, third = commit_before_the_first_mark(script, lambda _: None)
     stop_with_a_snapshot(script, old)
     script.cluster.crash(new.node_id)
@@ -246,7 +248,8 @@ def test_values_that_a_leader_serves_from_its_earlier_library_survive_its_crash(
     assert [script.read(member)[DISPUTED] for member in script.members] == [DISPUTED] * 3
 
 
-def test_a_member_without_a_leader_keeps_the_log_of_unconfirmed_values(script):
+def test_a_member_without_a_leader_keeps_the_log_of_unconfirmed_values():
+    script = Script()
     old, new, third = commit_before_the_first_mark(script, lambda _: None)
     script.cluster.crash(new.node_id)
     script.run(2.0)
