@@ -123,6 +123,28 @@ def test_a_digest_of_the_earlier_runtimes_commands_leaves_no_doubt_about_the_lat
     assert not replay.evidence.suspect_since
 
 
+def test_accepted_values_no_longer_await_their_author():
+    replay = Replay(OLD)
+    replay.elect(NEW_LIBRARY)
+    replay.command()
+    replay.evidence.note_runtime(OLD)
+    assert replay.evidence.awaits_author
+    replay.evidence.accept()
+    assert not replay.evidence.awaits_author
+
+
+@pytest.mark.parametrize("own, is_in_doubt", [(OLD, True), (NEW_LIBRARY, False)])
+def test_a_snapshot_that_names_no_runtime_counts_as_computed_by_its_member(own, is_in_doubt):
+    replay = Replay(own)
+    replay.elect(NEW_LIBRARY)
+    replay.command()
+    replay.evidence.note_runtime(own)
+    replay.evidence.undecided_runtimes.clear()
+    replay.mark(NEW_LIBRARY)
+    replay.elect(OLD)
+    assert bool(replay.evidence.suspect_since) == is_in_doubt
+
+
 def test_a_success_is_final_only_with_its_authors_runtime_or_a_mark():
     replay = Replay(NEW_PYTHON)
     replay.command()
