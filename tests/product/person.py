@@ -228,9 +228,14 @@ class Person:
             await self.device.close()
 
     async def do_edit(self, number: int) -> None:
+        """Edit an item. That answers a conflict like "Keep mine", whose note stays in sight."""
         row, label = await self._row(number, "<label")
         await self.device.click(label, double=True)
-        await self.enter(pick((await self.look()).all(".edit"), 0), replaces=row.text)
+        field = pick((await self.look()).all(".edit"), 0)
+        if "Keep mine" in (note := row.element.text_of(".note")):
+            for theirs in re.findall(r"item\d+", note):
+                self.oracle.on_removed(theirs)
+        await self.enter(field, replaces=row.text)
 
     async def do_tick(self, number: int) -> None:
         row, box = await self._row(number, ".toggle")
