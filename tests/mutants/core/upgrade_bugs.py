@@ -105,10 +105,35 @@ UPGRADE_BUGS = (
     ),
     Bug(
         "a member without a leader takes a snapshot of values that await their author",
-        "is_unconfirmed",
+        "_is_foreign",
         " or evidence.awaits_author",
         "",
         (),
         shown_by="test_a_member_without_a_leader_keeps_the_log_of_unconfirmed_values",
+    ),
+    *(
+        Bug(
+            name,
+            function,
+            right,
+            wrong,
+            (),
+            shown_by="test_a_busy_follower_with_another_library_stores_a_confirmed_snapshot",
+        )
+        for name, function, right, wrong in (
+            (
+                "a follower stores unconfirmed values",
+                "is_provisional",
+                "return ",
+                "return False and ",
+            ),
+            ("a held snapshot is stored before its mark", "_release", "< held.changed", "< 0"),
+            (
+                "a postponed snapshot asks for no round",
+                "_postpone",
+                "self._ask_for_round()",
+                "pass",
+            ),
+        )
     ),
 )

@@ -191,7 +191,7 @@ def test_a_member_records_no_digest_of_another_runtimes_unconfirmed_commands(scr
     assert script.follower.driver.health.error is None
 
 
-def commit_before_the_first_mark(script, on_reply):
+def commit_before_the_first_mark(script):
     """Let an upgraded leader commit a command before its first mark.
 
     The old leader computes another value. Returns the old leader, the new one, and the third
@@ -203,7 +203,7 @@ def commit_before_the_first_mark(script, on_reply):
     old.driver.transfer_leadership(new.node_id, 1.0, lambda _: None)
     script.run(1.0, lambda: new.raft.leadership)
     cluster.crash(third.node_id)
-    new.submit(DISPUTED, on_reply)
+    new.submit(DISPUTED, lambda _: None)
     new.driver.transfer_leadership(third.node_id, 1.0, lambda _: None)  # This delays its marks.
     script.run(1.0, lambda: old.ledger.values)
     assert old.ledger.values == {DISPUTED: DISPUTED}
@@ -217,43 +217,83 @@ def stop_with_a_snapshot(script, member):
     script.cluster.crash(member.node_id, clean=True)
 
 
+def serve_without_a_digest(script, leader):
+    """Return the disputed value at a new leader, and crash it."""
+    script.run(4.0, lambda: leader.driver.health.vouches)
+    leader.submit(ACCEPTED, lambda _: None)  # Commands do not pause, so no digest is due.
+    value = script.read(leader)[DISPUTED]
+    script.cluster.crash(leader.node_id)
+    return value
+
+
 def test_installing_the_leaders_library_does_not_confirm_the_values_in_a_snapshot():
     script = Script()
-    replies = []
-    old, new, third = commit_before_the_first_mark(script, replies.append)
-    stop_with_a_snapshot(script, old)
+    old, new, third = commit_before_the_first_mark(script)
+    stop_with_a_snapshot(script, new)
+    script.restart(ORIGINAL, old, third, wait=0.0)
+    assert serve_without_a_digest(script, old) == DISPUTED
     script.restart(LIBRARIES["other values"], third, wait=0.0)
-    script.run(3.0, lambda: replies)
-    assert new.position(replies[0]) == DISPUTED + 1
-    script.restart(ORIGINAL, new, third, wait=0.0)
-    script.restart(LIBRARIES["other values"], old, wait=4.0)
-    assert "may have had another effect" in str(script.read(old))
-    script.restart(LIBRARIES["other values"], new, third, wait=6.0)
-    assert [script.read(member) for member in script.members] == [{DISPUTED: DISPUTED + 1}] * 3
+    script.restart(ORIGINAL, new, wait=4.0)
+    assert "may have had another effect" in str(script.read(new))
+    script.restart(ORIGINAL, old, wait=6.0)
+    assert [script.read(member)[DISPUTED] for member in script.members] == [DISPUTED] * 3
 
 
 def test_values_that_a_leader_serves_from_its_earlier_library_survive_its_crash():
     script = Script()
-    old, new, third = commit_before_the_first_mark(script, lambda _: None)
-    stop_with_a_snapshot(script, old)
-    script.cluster.crash(new.node_id)
-    script.restart(LIBRARIES["other values"], old, third, wait=0.0)
-    script.run(4.0, lambda: old.driver.health.vouches)
-    old.submit(ACCEPTED, lambda _: None)  # Commands do not pause, so no digest is due.
-    assert script.read(old)[DISPUTED] == DISPUTED
+    old, new, third = commit_before_the_first_mark(script)
+    stop_with_a_snapshot(script, new)
     script.cluster.crash(old.node_id)
-    script.restart(LIBRARIES["other values"], new, third, wait=4.0)
-    assert isinstance(script.read(new), StateFailed)
-    script.restart(LIBRARIES["other values"], old, wait=6.0)
-    assert [script.read(member)[DISPUTED] for member in script.members] == [DISPUTED] * 3
+    script.restart(ORIGINAL, new, third, wait=0.0)
+    assert serve_without_a_digest(script, new) == DISPUTED + 1
+    script.restart(ORIGINAL, old, third, wait=4.0)
+    assert isinstance(script.read(old), StateFailed)
+    script.restart(ORIGINAL, new, wait=6.0)
+    assert [script.read(member)[DISPUTED] for member in script.members] == [DISPUTED + 1] * 3
 
 
 def test_a_member_without_a_leader_keeps_the_log_of_unconfirmed_values():
     script = Script()
-    old, new, third = commit_before_the_first_mark(script, lambda _: None)
+    old, new, third = commit_before_the_first_mark(script)
     script.cluster.crash(new.node_id)
     script.run(2.0)
     old.take_snapshot()
     script.run(0.05)
     script.restart(LIBRARIES["other values"], old, third, wait=4.0)
     assert script.read(old) == {DISPUTED: DISPUTED + 1}
+
+
+@pytest.mark.parametrize("library", ["other values", "stricter"])
+def test_a_majority_with_another_library_keeps_a_write_whose_leader_is_lost(library):
+    script = Script()
+    followers = [member for member in script.members if member is not script.leader]
+    for member in followers:
+        script.restart(LIBRARIES[library], member)
+    script.store(script.leader, DISPUTED)
+    index = script.leader.raft.applied_index
+    script.leader.submit(ACCEPTED, lambda _: None)  # This tells them that the first is committed.
+    script.run(1.0, lambda: all(member.raft.applied_index >= index for member in followers))
+    for member in followers:
+        member.take_snapshot()
+    script.cluster.crash(script.leader.node_id)
+    script.run(0.05)
+    script.restart(ORIGINAL, *followers, wait=4.0)
+    assert script.read(script.follower)[DISPUTED] == DISPUTED
+
+
+def test_a_busy_follower_with_another_library_stores_a_confirmed_snapshot():
+    script = Script()
+    follower, cluster = script.follower, script.cluster
+    script.restart(LIBRARIES["harmless"], follower)
+    script.leader.driver.corruption._pause = 10.0  # As after the digest of a large state.
+    start = cluster.now
+    for number in range(500):
+        at = start + number * 0.002
+        cluster.schedule.at(at, script.leader.submit, ACCEPTED + 6 * number, lambda _: None)
+    script.run(0.1)
+    wanted = follower.raft.applied_index
+    follower.take_snapshot()
+    script.run(0.8, lambda: follower.raft.snapshot)
+    assert wanted <= follower.raft.snapshot.index <= follower.driver.machine.evidence.digested
+    script.restart(LIBRARIES["harmless"], follower, wait=4.0)
+    assert script.read(follower) == script.read(script.leader)

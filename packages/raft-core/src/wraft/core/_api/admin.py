@@ -276,7 +276,7 @@ class Admin:
         if driver.error is not None:
             raise Stopped(f"this member cannot take a snapshot: {driver.error}")
         driver.request_snapshot(accept_replay=accept_replay)
-        if reason := driver.why_unconfirmed() or driver.compaction_error:
+        if reason := driver.why_no_snapshot():
             raise StateFailed(reason)
 
     async def confirm_leader(self, *, timeout: float | None = None) -> None:  # noqa: ASYNC109 - it ends in an error, not a cancellation

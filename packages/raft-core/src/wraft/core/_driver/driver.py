@@ -115,6 +115,8 @@ from wraft.core.errors import (
 
 _log = logging.getLogger("wraft.core")
 
+_NOT_CONFIRMED: Final = "no leader has confirmed the effect of the latest commands yet: try again"
+
 _DRIVER_MESSAGES: Final = frozenset(get_args(DriverMessage))
 
 _MAX_STEPS: Final = 128
@@ -263,6 +265,7 @@ class Driver:
             self._background,
             clock=clock,
             why_unconfirmed=self.why_unconfirmed,
+            ask_for_round=lambda: self.corruption.ask_for_round(),  # noqa: PLW0108 - it is made below
             put=self._enqueue,
         )
         self.audit = Audit(raft)
@@ -285,6 +288,7 @@ class Driver:
             clock=clock,
             on_corrupt=lambda reason: self.requests.reads.fail_all(lambda: StateFailed(reason)),
             on_evidence=self._review,
+            on_round=self._snapshots.on_round,
             keep=keep_corrupt,
             advice=advice,
         )
@@ -445,8 +449,13 @@ class Driver:
         if reason := self.health.error or self.corruption.refusal:
             return reason
         if is_unconfirmed(self.raft, self.machine):
-            return "no leader has confirmed the effect of the latest commands yet: try again"
+            return _NOT_CONFIRMED
         return None
+
+    def why_no_snapshot(self) -> str | None:
+        """Return why `request_snapshot` has not taken one, or None."""
+        is_postponed = self._snapshots.is_postponed
+        return self.why_unconfirmed() or (_NOT_CONFIRMED if is_postponed else self.compaction_error)
 
     def snapshot_of_state(self) -> bytes:
         """Return the state with its sessions and timers. Call it between steps.
@@ -922,10 +931,10 @@ class Driver:
                 self._marks.on_applied(self._now)
             if not (needs_review and _are_later_noops(out.apply, leadership.term_start)):
                 corruption.on_change(self._now)
-        compaction = self.journal.compaction
-        is_due = compaction.is_requested or compaction.is_due(self.raft.applied_index)
-        if is_due and self.error is None:
-            self._snapshots.on_due()
+        compaction, snapshots = self.journal.compaction, self._snapshots
+        is_wanted = compaction.is_requested or snapshots.is_postponed
+        if (is_wanted or compaction.is_due(self.raft.applied_index)) and self.error is None:
+            snapshots.on_due()
         if programs.active.sized is not None:
             self.quota.check()
 

@@ -51,11 +51,20 @@ class StateHealth(Struct):
 def is_unconfirmed(raft: RaftState, machine: StateMachine) -> bool:
     """Whether the state may not be the acknowledged one, although nothing is reported yet."""
     evidence = machine.evidence
-    evidence.note_runtime(machine.programs.runtime)
     # While the author of those commands leads, it has the data and will mark it.
     has_author = raft.leader is not None and evidence.term == raft.term
-    is_foreign = evidence.foreign_change or evidence.foreign_failure or evidence.awaits_author
-    return bool(evidence.suspect_since or (is_foreign and not has_author))
+    return (_is_foreign(machine) and not has_author) or bool(evidence.suspect_since)
+
+
+def is_provisional(raft: RaftState, machine: StateMachine) -> bool:
+    """Whether a follower's state may differ from its leader's, who has yet to mark that."""
+    return raft.leadership is None and _is_foreign(machine)
+
+
+def _is_foreign(machine: StateMachine) -> bool:
+    evidence = machine.evidence
+    evidence.note_runtime(machine.programs.runtime)
+    return bool(evidence.foreign_change or evidence.foreign_failure or evidence.awaits_author)
 
 
 def active_version(machine: StateMachine, health: StateHealth) -> int:

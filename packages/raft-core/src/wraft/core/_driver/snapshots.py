@@ -1,23 +1,42 @@
-"""Takes snapshots of the state: immediately, or in the background if it is large."""
+"""Takes snapshots of the state: immediately, or in the background if it is large.
+
+A follower with another runtime than its leader's must not replace its log with values that only the
+leader could correct. While commands keep arriving, its latest values are never confirmed. So it
+asks for a round of digests, takes the snapshot at that round's entry, and holds it until the
+leader's mark confirms it.
+"""
 
 import logging
 from collections.abc import Callable
 from functools import partial
+from typing import NamedTuple
 
 from wraft.core._consensus.effects import Input, SnapshotTaken
 from wraft.core._consensus.state import RaftState
 from wraft.core._driver.background import Background, Job
+from wraft.core._driver.health import is_provisional
 from wraft.core._journal.writer import JournalWriter, SnapshotFailed
-from wraft.core._state_machine import StateMachine
+from wraft.core._state_machine import Evidence, StateMachine
 from wraft.core._types import Index
 
 _log = logging.getLogger("wraft.core")
+
+
+class _Held(NamedTuple):
+    """A snapshot that awaits its mark."""
+
+    taken: SnapshotTaken
+    evidence: Evidence
+    """Restoring another state replaces it."""
+    changed: Index
+    needs_digest: bool
 
 
 class Snapshots:
     """Passes snapshots to the algorithm.
 
     :param why_unconfirmed: returns why the state must not replace the log, or None
+    :param ask_for_round: asks the leader to compare digests soon
     :param put: queues an input for the next step
     """
 
@@ -30,6 +49,7 @@ class Snapshots:
         *,
         clock: Callable[[], float],
         why_unconfirmed: Callable[[], str | None],
+        ask_for_round: Callable[[], None],
         put: Callable[[Input], None],
     ) -> None:
         self._raft = raft
@@ -39,7 +59,11 @@ class Snapshots:
         self._background = background
         self._clock = clock
         self._why_unconfirmed = why_unconfirmed
+        self._ask_for_round = ask_for_round
         self._put = put
+        self.is_postponed = False
+        """Whether a snapshot awaits the leader's confirmation. If so, keep calling `on_due`."""
+        self._held: _Held | None = None
         self._is_running = False
         """Whether a background snapshot is waiting, being encoded or being stored."""
         self._requested: Index = 0
@@ -47,8 +71,46 @@ class Snapshots:
 
     def on_due(self) -> None:
         """Take the snapshot that the journal needs. Only a requested one cannot wait."""
-        if self._compaction.is_requested or not self.start():
+        if self._held is not None and self._release(self._held):
+            return
+        if self._compaction.is_requested or not self.start(is_requested=self.is_postponed):
             self.take()
+
+    def on_round(self, index: Index) -> None:
+        """Take and hold a postponed snapshot. The state has applied exactly the round's entry."""
+        evidence = self._machine.evidence
+        if not self.is_postponed or self._why_unconfirmed() or evidence.awaits_author:
+            return
+        if index > self._compaction.snapshot_index:
+            keeps_trailing = not self._compaction.is_slow
+            if data := self._checked():
+                taken = SnapshotTaken(index, data, keeps_trailing=keeps_trailing)
+                self._held = _Held(taken, evidence, evidence.changed, bool(evidence.foreign_change))
+            else:
+                self.is_postponed = False
+
+    def _release(self, held: _Held) -> bool:
+        """Store the held snapshot if its mark has confirmed it. Return whether it was stored."""
+        evidence, index = self._machine.evidence, held.taken.index
+        # The checkpoint would remove a later digest from the journal.
+        is_outdated = max(self._journal.digest_index, self._compaction.snapshot_index) > index
+        if is_outdated or evidence is not held.evidence or self._why_unconfirmed():
+            self._held = None
+            return False
+        if (evidence.digested if held.needs_digest else evidence.marked) < held.changed:
+            return False
+        self._held, self.is_postponed = None, False
+        self._put(held.taken)
+        return True
+
+    def _postpone(self) -> bool:
+        """Return whether the state is provisional, and if so, ask for its confirmation."""
+        self.is_postponed = is_provisional(self._raft, self._machine)
+        if not self.is_postponed:
+            self._held = None
+        elif self._held is None:
+            self._ask_for_round()
+        return self.is_postponed
 
     def start(self, *, is_requested: bool = False) -> bool:
         """Have a snapshot taken in the background. Return False if the caller must `take` it.
@@ -56,7 +118,11 @@ class Snapshots:
         :param is_requested: a running one will not do, because it lacks the latest entries
         """
         if not self._is_running:
-            if not self._background.is_suitable or self._why_unconfirmed():
+            if self._why_unconfirmed():
+                return False
+            if self._postpone():
+                return True
+            if not self._background.is_suitable:
                 return False
             self._restart()
         if is_requested:
@@ -67,7 +133,7 @@ class Snapshots:
         """Take a snapshot of the state at its applied index, however long that blocks."""
         compaction = self._compaction
         compaction.is_requested = False
-        if self._why_unconfirmed():
+        if self._why_unconfirmed() or self._postpone():
             return
         index = self._raft.applied_index
         if index <= compaction.snapshot_index and not is_repaired:
@@ -102,7 +168,7 @@ class Snapshots:
     def _encode(self) -> None:
         background, index = self._background, self._raft.applied_index
         is_needed = index > self._compaction.snapshot_index and not self._why_unconfirmed()
-        if not (is_needed and background.is_suitable):
+        if self._postpone() or not (is_needed and background.is_suitable):
             self._take_instead()
             return
         work = partial(self._machine.snapshot, with_evidence=True)

@@ -494,6 +494,7 @@ class DigestReply(Struct, frozen=True, array_like=True, omit_defaults=True, tag=
     `agreed_index` is the latest index at which the sender's state matched another member's.
     `warns` means that the sender knows of a problem, and so needs another verdict. `differs` means
     that its state contradicts a mark, so that it is corrupt whatever the others have.
+    A reply to round 0, which never exists, asks for a round.
     """
 
     leader_term: Term
