@@ -73,8 +73,8 @@ VERSION_BUGS = (
     Bug(
         "a member takes a snapshot of a state that could not apply an entry",
         "take",
-        "if self._why_unconfirmed():",
-        "if False:",
+        "self._why_unconfirmed() or ",
+        "",
         (),
         shown_by="test_pending_reads_end_and_there_are_no_snapshots",
     ),
