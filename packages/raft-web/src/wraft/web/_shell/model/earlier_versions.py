@@ -96,8 +96,10 @@ async def open_copy(text: str, new: ClusterStore, empty: Any) -> None:
     member = new_node_id(secrets.token_hex(4))  # with a name: see `identify_member`
     try:
         await prepare_bootstrap(new.open(member), member, Contents(state, timeline, metadata))
-    except StorageError:
+    except StorageError as error:
         await delete_cluster(new.area, new.browser, new.app, new.name)
+        if isinstance(error.__cause__, StorageFull):  # The page has its own advice for that.
+            raise error.__cause__ from None
         raise
     await Ownership(new).create()
 
