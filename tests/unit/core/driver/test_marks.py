@@ -297,3 +297,13 @@ def test_a_busy_follower_with_another_library_stores_a_confirmed_snapshot():
     assert wanted <= follower.raft.snapshot.index <= follower.driver.machine.evidence.digested
     script.restart(LIBRARIES["harmless"], follower, wait=4.0)
     assert script.read(follower) == script.read(script.leader)
+
+
+def test_an_adopted_state_that_cannot_be_stored_yet_is_stored_later(script):
+    driver = script.follower.driver
+    driver.health.replay_error = "the state is not confirmed yet"
+    driver._snapshots.take(is_repaired=True)
+    driver.health.replay_error = None
+    script.store(script.leader, ACCEPTED)
+    script.run(1.0)
+    assert script.follower.raft.snapshot is not None

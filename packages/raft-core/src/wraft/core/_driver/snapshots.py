@@ -64,6 +64,8 @@ class Snapshots:
         self.is_postponed = False
         """Whether a snapshot awaits the leader's confirmation. If so, keep calling `on_due`."""
         self._held: _Held | None = None
+        self._is_repaired = False
+        """Whether the state was adopted since the latest snapshot, so a replay would differ."""
         self._is_running = False
         """Whether a background snapshot is waiting, being encoded or being stored."""
         self._requested: Index = 0
@@ -73,7 +75,8 @@ class Snapshots:
         """Take the snapshot that the journal needs. Only a requested one cannot wait."""
         if self._held is not None and self._release(self._held):
             return
-        if self._compaction.is_requested or not self.start(is_requested=self.is_postponed):
+        is_urgent = self._compaction.is_requested or self._is_repaired
+        if is_urgent or not self.start(is_requested=self.is_postponed):
             self.take()
 
     def on_round(self, index: Index) -> None:
@@ -99,7 +102,8 @@ class Snapshots:
             return False
         if (evidence.digested if held.needs_digest else evidence.marked) < held.changed:
             return False
-        self._held, self.is_postponed = None, False
+        self._held = None
+        self.is_postponed = self._is_repaired = False
         self._put(held.taken)
         return True
 
@@ -133,8 +137,11 @@ class Snapshots:
         """Take a snapshot of the state at its applied index, however long that blocks."""
         compaction = self._compaction
         compaction.is_requested = False
+        self._is_repaired |= is_repaired
         if self._why_unconfirmed() or self._postpone():
+            self.is_postponed |= self._is_repaired
             return
+        is_repaired, self._is_repaired = self._is_repaired, False
         index = self._raft.applied_index
         if index <= compaction.snapshot_index and not is_repaired:
             return  # The journal has this snapshot, or the storage is writing it.
