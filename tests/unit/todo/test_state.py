@@ -54,6 +54,7 @@ DONE = TodoState.set_completed("b", completed=True)
         ([TodoState.restore({"d": B}, {"d": "gone"}, {"gone": ["a"]})], "A B+ B+ C"),
         ([TodoState.check_removed({"gone": A}), TodoState.check_marked({"b": A}, True)], "A B+ C"),
         ([TodoState.move("gone", "a"), TodoState.set_completed("gone", True)], "A B+ C"),
+        ([TodoState.set_completed("a", True, must_exist=True)], "A+ B+ C"),
         ([TodoState.restore({"d": B, "e": A}, {"d": "a", "e": "a"})], "B+ A A B+ C"),
         ([TodoState.restore({"d": B, "e": A}, {"d": "gone"})], "A B+ C B+ A"),
         ([TodoState.restore({"a": B}, {})], "A B+ C"),

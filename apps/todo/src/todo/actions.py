@@ -97,7 +97,7 @@ def _add_all(room: Room[TodoState], items: list[ListItem]) -> None:
         command: Any = TodoState.add(title)
         room.propose(command)
         if checked:
-            room.do.set_completed(command.id, completed=True)
+            unsaved.mark(room, command.id, completed=True)
         added[command.id] = Todo(title, checked)
     if title := _only_title(added):
         text = _("Added “{title}”.", title=title)
@@ -236,7 +236,7 @@ def _describe_marking(todos: dict[str, Todo], completed: bool) -> str:
 
 def mark(room: Room[TodoState], id: str, completed: bool) -> None:
     """Mark an item as completed or active."""
-    room.do.set_completed(id, completed)
+    unsaved.mark(room, id, completed)
     unsaved.dismiss(room, id)
 
 

@@ -58,10 +58,12 @@ class TodoState(Struct):
         self.todos[id] = Todo(title, todo.completed)
 
     @command
-    def set_completed(self, id: str, completed: bool) -> None:
-        """Mark an item as completed or active."""
+    def set_completed(self, id: str, completed: bool, *, must_exist: bool = False) -> None:
+        """Mark an item as completed or active. A missing one is refused only if it `must_exist`."""
         if id in self.todos:
             self.todos[id] = Todo(self.todos[id].title, completed)
+        elif must_exist:
+            raise Refused(DELETED)
 
     @command
     def mark_all(self, seen: dict[str, Todo], completed: bool) -> None:

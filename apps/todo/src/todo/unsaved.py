@@ -67,10 +67,11 @@ def review(state: TodoState, room: Room[TodoState]) -> Review:
         name = change.command.name
         refused[NAME] = _text_note(change, state.name)
     todos = dict(state.todos)
+    marks = _refused_marks(changes) if failed else {}
     refused = {id: note for id, note in refused.items() if id in todos or id == NAME}
     for id, change in texts.items():
         theirs = todos.get(id)
-        todos[id] = Todo(change.command.title, theirs is not None and theirs.completed)
+        todos[id] = Todo(change.command.title, theirs.completed if theirs else marks.get(id, False))
         if change.error:
             note = _text_note(change, theirs.title if theirs else None)
             refused[id] = Note(id in notes, note.error, id not in saved, note.kind)
@@ -97,6 +98,15 @@ def _unsaved_texts(state: TodoState, changes: Sequence[Change]) -> dict[str, Cha
             for removed in getattr(change.command, "seen", ()):
                 texts.pop(removed, None)
     return texts
+
+
+def _refused_marks(changes: Sequence[Change]) -> dict[str, bool]:
+    """Return whether each item is completed that was marked while its `add` was being refused."""
+    refused: list[Any] = [change.command for change in changes if change.error]
+    adds: list[Any] = [command for command in refused if is_call(command, TodoState.add)]
+    marks: list[Any] = [each for each in refused if is_call(each, TodoState.set_completed)]
+    added = {command.id for command in adds}
+    return {command.id: command.completed for command in marks if command.id in added}
 
 
 def _text(command: object) -> str | None:
@@ -160,8 +170,11 @@ def _spared_items(room: Room[TodoState], failed: list[Change]) -> dict[str, Note
         for change in spared.keys() - set(room.changes):
             del spared[change]
     notes: dict[str, Note] = {}
+    marks = _refused_marks(failed)
     for change in failed:
-        if _text(change.command) is not None:
+        command: Any = change.command
+        is_kept_mark = is_call(change.command, TodoState.set_completed) and command.id in marks
+        if is_kept_mark or _text(command) is not None:
             continue
         found = _find_spared(change, room.state.todos)
         # Items only leave this set: a later edit of another item is not why it was refused.
@@ -209,6 +222,11 @@ def _why_not_deleted(old: Todo, todo: Todo) -> str:
     return _("Not deleted: somebody else has marked this as active.")
 
 
+def mark(room: Room[TodoState], id: str, completed: bool) -> None:
+    """Mark an item. If the list then refuses to add it, the mark stays with its text."""
+    room.do.set_completed(id, completed, must_exist=id not in room.state.todos)
+
+
 def dismiss(room: Room[TodoState], id: str) -> None:
     """Accept that an item was not deleted or marked."""
     for notes in room.local(_Spared).values():
@@ -248,6 +266,8 @@ def retry(room: Room[TodoState], id: str, text: str, old: str) -> None:
         room.do.retitle(id, text, old)
     elif any(is_call(change.command, TodoState.add) for change in refused):
         room.do.add(text, id)
+        if _refused_marks(room.changes).get(id):
+            mark(room, id, completed=True)
     else:  # With the old id, this would do nothing if somebody restored the item first.
         room.do.add(text)
     for change in refused:  # Last, so that the text stays if the change cannot be queued.
