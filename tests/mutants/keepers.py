@@ -100,7 +100,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a member whose replay differs takes a snapshot when it stops",
         "test_a_replay_that_differs_leaves_the_stored_data_alone",
         "core/_driver/snapshots.py",
-        "if self._why_unconfirmed():",
+        "if self._why_unconfirmed() or self._postpone():",
         "if False:",
     ),
     Mutant(
