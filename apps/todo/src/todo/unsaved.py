@@ -103,9 +103,8 @@ def _unsaved_texts(state: TodoState, changes: Sequence[Change]) -> dict[str, Cha
 def _refused_marks(changes: Sequence[Change]) -> dict[str, bool]:
     """Return whether each item is completed that was marked while its `add` was being refused."""
     refused: list[Any] = [change.command for change in changes if change.error]
-    adds: list[Any] = [command for command in refused if is_call(command, TodoState.add)]
+    added = {getattr(each, "id", "") for each in refused if is_call(each, TodoState.add)}
     marks: list[Any] = [each for each in refused if is_call(each, TodoState.set_completed)]
-    added = {command.id for command in adds}
     return {command.id: command.completed for command in marks if command.id in added}
 
 
