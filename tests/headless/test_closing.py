@@ -91,7 +91,7 @@ async def test_all_calls_end_and_the_other_members_continue(
     errors: set[type[RaftError]],
 ) -> None:
     closed, other, _ = members
-    seconds = 0.5 if OutcomeUnknown in errors else 60  # Otherwise a slow write is no failure.
+    seconds = 0.5 if NoLeader in errors else 60  # Otherwise a slow write is no failure.
     calls = [asyncio.ensure_future(write_until_it_fails(closed, seconds)) for _ in range(16)]
     calls += [
         asyncio.ensure_future(run_sync(write_in_a_thread, closed, seconds)) for _ in range(16)
