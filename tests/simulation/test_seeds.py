@@ -74,9 +74,9 @@ EXPECTED = {
     ),
     "keeper-changes": Expected(
         ("joint leaders", "keeper lost its disk", "fetched chunks", "one member alone"),
-        {"first keepers: done": 55, "replace keepers: done": 40, "keeper deleted its copy": 50},
+        {"first keepers: done": 74, "replace keepers: done": 54, "keeper deleted its copy": 67},
         stuck=2,
-        histories=60,
+        histories=80,
     ),
     "keepers": Expected(
         (
