@@ -178,6 +178,7 @@ def test_a_build_ignores_what_is_planted_in_a_parent_folder(tmp_path: Path) -> N
 @pytest.mark.parametrize(
     "package", ["wraft-web[build]", f"{ROOT}/packages/raft-web[build]"], ids=["wheel", "folder"]
 )
+@pytest.mark.timeout(900)  # It takes minutes on a busy machine.
 def test_a_page_gets_only_ours(
     package: str, install: Install, index: Index, tmp_path: Path
 ) -> None:

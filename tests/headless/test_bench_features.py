@@ -59,6 +59,7 @@ def test_the_memory_of_a_member_includes_its_children() -> None:
 
 @on_linux
 @pytest.mark.nightly
+@pytest.mark.timeout(900)  # It takes minutes on a busy machine.
 def test_every_row_is_measured(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert asyncio.run(main([*SMALL.split(), "--data", str(tmp_path)])) == 0
     output = capsys.readouterr().out

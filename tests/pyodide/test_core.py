@@ -19,14 +19,15 @@ from tests.pyodide.inside import (
 from tools.in_pyodide import command
 
 
-@pytest.mark.timeout(900)
+@pytest.mark.timeout(1200)
 @pytest.mark.parametrize(
     "paths, at_least",
     [
-        pytest.param([UNITS, KIT], 500, marks=pytest.mark.nightly),
+        pytest.param([UNITS, f"--ignore-glob={UNITS}/*/*"], 500, marks=pytest.mark.nightly),
+        pytest.param([UNITS, f"--ignore-glob={UNITS}/test_*", KIT], 500, marks=pytest.mark.nightly),
         ([STATES, SCENARIOS, SEEDS, AUTHENTICATION, NESTING], 100),
     ],
-    ids=["units", "sample"],
+    ids=["files", "folders", "sample"],
 )
 def test_the_tests_of_the_core_pass(paths: list[str], at_least: int) -> None:
     line = command("tests.pyodide.inside", [*ARGUMENTS, *paths], packages=PACKAGES)

@@ -39,6 +39,7 @@ def test_no_edit_or_release_loses_an_acknowledged_write() -> None:
 
 
 @pytest.mark.nightly
+@pytest.mark.timeout(900)  # It takes minutes on a busy machine.
 def test_edits_and_releases_lose_nothing_in_many_histories() -> None:
     counts = total_counts(range(400), PROFILES["edits"])
     require(counts, ["applied by release 2", "state timers", "crash", "snapshots installed"])

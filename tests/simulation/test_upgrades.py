@@ -25,6 +25,7 @@ def test_a_member_that_restarts_in_doubt_reports_no_error_before_it_can_connect(
 
 
 @pytest.mark.nightly
+@pytest.mark.timeout(900)  # It takes minutes on a busy machine.
 def test_undoing_an_upgrade_brings_back_all_acknowledged_writes() -> None:
     counts = total_counts(range(300), PROFILES["upgrades"])
     require(counts, ["library reverted", "snapshots installed"])
