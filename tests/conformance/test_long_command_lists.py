@@ -114,3 +114,21 @@ async def test_twice_the_commands_take_twice_the_runs(monkeypatch: pytest.Monkey
         runs.append(0)
         assert await failure(suite_of(DoesNothing, [Increment()] * count), RESTORE) is None
     assert 0 < runs[1] <= 2 * runs[0]
+
+
+class TakesFromALiteral(Counter):
+    def apply(self, command: Increment, context: Context) -> int:
+        for number in {0, 8}:  # noqa: PLC0208 - their hashes collide
+            return number
+        return 0
+
+
+async def test_a_set_literal_that_was_loaded_in_another_order_is_found(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """A .pyc file and a fresh compilation may insert its items in different orders."""
+    code = TakesFromALiteral.apply.__code__
+    constants = [frozenset([8, 0]) if each == {0, 8} else each for each in code.co_consts]
+    monkeypatch.setattr(TakesFromALiteral.apply, "__code__", code.replace(co_consts=(*constants,)))
+    suite = suite_of(TakesFromALiteral, [Increment()])
+    assert "order of a set" in str(await failure(suite, "no_nondeterminism_is_detected"))

@@ -1,6 +1,6 @@
 """Runs a State's code a second time, and reports why another member's result would differ."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from copy import deepcopy
 from typing import Any
 
@@ -36,22 +36,29 @@ def check_repeatable(again: Callable[[], str | None], watch: Watch) -> str | Non
         return None
     if found := again():
         is_reproducible = again() == found
-        if is_reproducible:
-            for place in places:
-                with other_order(watch, only=place):
-                    if again() != found:
-                        return _set_order_error(place, found)
+        if is_reproducible and (error := _blame(again, watch, places, found)):
+            return error
         return (
             f"{found} on a member that applies the same command after a restart. A command must "
             "depend only on the fields, its arguments and its context, and two fields must not "
             "share a list or another object that changes"
         )
     if is_same:
-        return None
+        # Likewise, recompiling the code may have reversed a set literal.
+        with other_order(watch, only=""):
+            found = again()
+        return _blame(again, watch, places, found) if found else None
+    return _blame(again, watch, places, None)
+
+
+def _blame(
+    again: Callable[[], str | None], watch: Watch, places: Iterable[str], usual: str | None
+) -> str | None:
+    """Return the error for the first place whose reversal has another outcome than `usual`."""
     for place in places:
         with other_order(watch, only=place):
-            if found := again():
-                return _set_order_error(place, found)
+            if (found := again()) != usual:
+                return _set_order_error(place, usual or found or "")
     return None
 
 
