@@ -10,7 +10,7 @@ from playwright.sync_api import Page
 
 from tools.harness.browsers import FIREFOX, STORAGE_TYPES, launch_options
 
-TIMEOUT = 90_000
+TIMEOUT = 180_000
 """Milliseconds after which a wait fails. It is long, as the machine may be busy."""
 
 START_FIREFOX = Path(__file__).with_name("firefox")

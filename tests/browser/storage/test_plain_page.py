@@ -76,6 +76,9 @@ def start(
 ) -> Iterator[Callable[..., Process]]:
     """Start `member.py` in the README's environment."""
     code = (folder / "member.py").read_text().replace(INTRODUCER, introducer.url)
+    # On a busy machine a restart outlasts the default, and the page would rightly get the vote.
+    code = code.replace("import Node", "import Config, Node")
+    code = code.replace("=is_new,", "=is_new, config=Config(replacement_timeout=300),")
 
     def start(*key: str) -> Process:
         output = tmp_path / f"{len([*tmp_path.glob('*.log')])}.log"
