@@ -111,6 +111,30 @@ UPGRADE_BUGS = (
         (),
         shown_by="test_a_member_without_a_leader_keeps_the_log_of_unconfirmed_values",
     ),
+    Bug(
+        "a member keeps the commands of two runtimes in its log",
+        "on_runtime_change",
+        "self._take_at(index)",
+        "pass",
+        (),
+        shown_by="test_members_that_missed_a_change_of_library_replay_with_each_library_in_turn",
+    ),
+    Bug(
+        "a change of runtime stores a failure that no mark has recorded",
+        "on_runtime_change",
+        " or evidence.failures",
+        "",
+        (),
+        shown_by="test_a_failure_that_the_next_leader_overrules_does_not_replace_the_log",
+    ),
+    Bug(
+        "a deposed leader stops before its successor has its state",
+        "is_term_closed",
+        "may_elect and ",
+        "False and ",
+        (),
+        shown_by="test_a_deposed_leader_stops_only_once_its_successor_has_its_last_commands",
+    ),
     *(
         Bug(
             name,

@@ -307,3 +307,101 @@ def test_an_adopted_state_that_cannot_be_stored_yet_is_stored_later(script):
     script.store(script.leader, ACCEPTED)
     script.run(1.0)
     assert script.follower.raft.snapshot is not None
+
+
+@pytest.mark.parametrize("library", ["other values", "stricter"])
+def test_the_writes_of_two_libraries_survive_the_loss_of_the_second_leader(library):
+    script = Script()
+    old, new = script.leader, script.follower
+    script.store(old, DISPUTED)
+    script.run(3.0)
+    new.take_snapshot()
+    script.run(0.05)
+    script.restart(LIBRARIES[library], new)
+    old.driver.transfer_leadership(new.node_id, 1.0, lambda _: None)
+    script.run(2.0, lambda: new.driver.health.vouches)
+    script.store(new, DISPUTED + 6)
+    acknowledged = dict(new.ledger.values)
+    script.cluster.crash(new.node_id)
+    others = [member for member in script.members if member is not new]
+    script.restart(LIBRARIES[library], *others, wait=4.0)
+    assert script.read(old) == acknowledged
+
+
+def test_members_that_missed_a_change_of_library_replay_with_each_library_in_turn():
+    script = Script()
+    cluster, old, new = script.cluster, script.leader, script.follower
+    [third] = {*script.members} - {old, new}
+    script.store(old, DISPUTED)
+    script.run(3.0)
+    new.take_snapshot()
+    script.run(0.05)
+    script.restart(LIBRARIES["other values"], new)
+    cluster.crash(old.node_id)
+    script.restart(LIBRARIES["other values"], third, wait=0.0)
+    third.driver.corruption.fetch = lambda *_: None  # The leader is lost before it can repair it.
+    script.run(4.0, lambda: new.driver.health.vouches)
+    script.store(new, DISPUTED + 6)
+    acknowledged = dict(new.ledger.values)
+    cluster.crash(new.node_id)
+    script.restart(ORIGINAL, old, third, wait=4.0)
+    script.restart(LIBRARIES["other values"], old, third, wait=6.0)
+    assert script.read(old) == acknowledged
+
+
+def test_a_failure_that_the_next_leader_overrules_does_not_replace_the_log():
+    script = Script()
+    stricter = LIBRARIES["stricter Python"]
+    for member in script.members:
+        script.restart(stricter, member)
+    [old] = [member for member in script.members if member.raft.leadership]
+    new, third = (member for member in script.members if member is not old)
+    old.driver._marks._append = lambda *_, **__: None  # It crashes before it marks the failure.
+    old.submit(DISPUTED, lambda _: None)
+    script.run(1.0, lambda: old.driver.machine.evidence.failures)
+    script.restart(ORIGINAL, new, third, wait=0.0)
+    script.cluster.crash(old.node_id)
+    script.run(4.0)
+    assert script.read(new) == {DISPUTED: DISPUTED}
+    script.restart(stricter, old, wait=0.0)
+    old.driver.corruption.fetch = lambda *_: None
+    script.run(2.0)
+    for member in new, third:
+        script.cluster.crash(member.node_id)
+    script.restart(ORIGINAL, old, wait=0.0)
+    assert (old.ledger.values, old.driver.health.error) == ({DISPUTED: DISPUTED}, None)
+
+
+def test_a_deposed_leader_stops_only_once_its_successor_has_its_last_commands():
+    script = Script()
+    cluster, old = script.cluster, script.leader
+    others = [member for member in script.members if member is not old]
+    for member in others:
+        script.restart(LIBRARIES["harmless"], member)
+    old.submit(ACCEPTED, lambda _: None)
+    cluster.pause(old.node_id, 5.0)
+    script.run(5.0, lambda: any(member.raft.term > old.raft.term for member in others))
+    cluster.resume(old.node_id, old.incarnation)
+    script.run(1.0, lambda: not old.raft.leadership)
+    old.driver.close_term()
+    script.run(old.driver.closing_timeout, lambda: old.driver.is_term_closed)
+    script.restart(LIBRARIES["harmless"], old, wait=4.0)
+    assert [script.read(member) for member in script.members] == [{ACCEPTED: ACCEPTED}] * 3
+
+
+@pytest.mark.parametrize("library", ["laxer", "laxer Python"])
+def test_a_follower_says_that_it_has_a_command_which_its_leader_may_have_refused(script, library):
+    follower = script.follower
+    script.restart(LIBRARIES[library], follower)
+    for key in ACCEPTED, REFUSED:
+        assert not follower.driver.corruption.comparison().awaits_leader
+        follower.submit(key, lambda _: None)
+        script.run(1.0, lambda key=key: key in follower.ledger.values)
+        assert follower.driver.corruption.comparison().awaits_leader
+        script.run(3.0)
+    assert script.read(follower) == {ACCEPTED: ACCEPTED}
+
+
+def test_a_follower_with_its_leaders_runtime_awaits_no_confirmation(script):
+    script.store(script.follower, ACCEPTED)
+    assert not script.follower.driver.corruption.comparison().awaits_leader

@@ -368,9 +368,9 @@ class Node(Generic[S_co]):
 
         Cancellation is deferred until the storage and transport are closed.
 
-        A leader first records the effect of its last commands in the log, and transfers leadership,
-        so that the others need not wait for an election timeout. Each step takes at most that long,
-        and the second is skipped if no other voter is connected.
+        A leader first records the effect of its last commands in the log, and one that has just
+        been deposed waits for its successor to do so. That takes at most four election timeouts.
+        If another voter is connected, a leader then transfers leadership, which takes at most one.
         """
         if self._thread is not None and self._thread.loop.is_closed():
             return  # The task is being garbage-collected, so nothing can be awaited.
@@ -786,12 +786,12 @@ class Node(Generic[S_co]):
         try:
             driver.close_term()
             with suppress(TimedOut, Stopped):
-                seconds = self.config.election_timeout
-                await self.wait(lambda _: driver.is_term_closed, timeout=seconds)
+                await self.wait(lambda _: driver.is_term_closed, timeout=driver.closing_timeout)
             with anyio.move_on_after(self.config.storage_timeout):
                 while self._snapshot_on_exit and is_uploading(driver.raft):  # noqa: ASYNC110 - rare
                     await anyio.sleep(self.config.heartbeat_interval)
             if driver.error is None and driver.raft.role is Role.LEADER:
+                seconds = self.config.election_timeout
                 await self.admin.transfer_leadership(by="its shutdown", timeout=seconds)
         except RaftError as error:
             _log.info("member %s does not transfer its leadership: %s", self.node_id, error)

@@ -17,6 +17,7 @@ from wraft.core._journal.writer import ORDINARY_SECONDS, Compaction
 from wraft.core._state_machine import (
     ENTRY_INDEX,
     StateMachine,
+    decode_mark,
     decode_session_commands,
     last_digest_mark,
 )
@@ -48,6 +49,9 @@ class Applier(Struct, frozen=True):
     clock: Callable[[], float]
     put: Callable[[Input], None]
     """Queues an input for the next step."""
+    on_runtime_change: Callable[[Index], None]
+    """Called with the last applied entry, if a leader with another runtime than this member's
+    follows one with the same."""
 
     def install(self, snapshot: Snapshot) -> None:
         """Replace the state, which may get this member past an entry that it could not apply."""
@@ -70,7 +74,7 @@ class Applier(Struct, frozen=True):
         """
         has_others = False
         is_single_command = len(entries) == 1 and entries[0].kind == COMMAND
-        for entry in entries if is_single_command else noting_digest(entries, self.machine):
+        for entry in entries if is_single_command else self._in_parts(entries):
             try:
                 if entry.kind not in (COMMAND, SKIPPED):
                     has_others = True
@@ -93,6 +97,15 @@ class Applier(Struct, frozen=True):
         if proposers:
             self.results.send()
         return has_others
+
+    def _in_parts(self, entries: Sequence[Entry]) -> Iterator[Entry]:
+        """Yield entries to apply, and stop between two of them for `on_runtime_change`."""
+        start = 0
+        for end in _runtime_changes(entries, self.machine):
+            yield from noting_digest(entries[start:end], self.machine)
+            self.on_runtime_change(entries[end].index - 1)
+            start = end
+        yield from noting_digest(entries[start:] if start else entries, self.machine)
 
     def _record_duration(self, first: int, commands: int, started: float, seconds: float) -> None:
         # In a draft, the checks or a debugger make commands slow.
@@ -158,6 +171,23 @@ def noting_digest(entries: Sequence[Entry], machine: StateMachine) -> Iterator[E
     if mark.index >= min(entries[0].index - 1, machine.evidence.changed):
         machine.note_digest(mark.index)
     yield from entries[count:]
+
+
+def _runtime_changes(entries: Sequence[Entry], machine: StateMachine) -> list[int]:
+    """Return the position of each mark with which this runtime ceases to be the leader's."""
+    evidence = machine.evidence
+    if not entries or entries[-1].term == evidence.term or machine.programs.releases.is_draft:
+        return []
+    own = machine.programs.runtime
+    was_own = evidence.author is not None and evidence.author.runtime == own
+    positions = []
+    for position, entry in enumerate(entries):
+        if entry.kind == NOOP and (mark := decode_mark(entry)):
+            is_own = mark.author.runtime == own
+            if was_own and not is_own:
+                positions.append(position)
+            was_own = is_own
+    return positions
 
 
 def apply_again(entries: Sequence[Entry], machine: StateMachine) -> None:

@@ -46,6 +46,7 @@ from wraft.core._consensus.effects import (
 from wraft.core._consensus.extensions.amnesia import own_incarnation
 from wraft.core._consensus.extensions.releases import outdated_members
 from wraft.core._consensus.log import Restored
+from wraft.core._consensus.quorum import is_quorum
 from wraft.core._consensus.raft import Raft
 from wraft.core._driver.activity_log import ActivityLog
 from wraft.core._driver.apply import Applier, known_outcomes, split_forwarded
@@ -126,6 +127,8 @@ In a single-member cluster, clients that propose again as soon as they get a res
 keep the pump running forever and starve the event loop.
 """
 
+_CLOSING_TIMEOUTS: Final = 4
+
 _RUNS_PER_COMMAND: Final = 3
 """A command runs on each copy of the State (`_state_machine.program`)."""
 
@@ -163,6 +166,7 @@ class Driver:
         "_applier",
         "_background",
         "_current_thread",
+        "_has_other_author",
         "_inbox",
         "_log_clock",
         "_marks",
@@ -225,6 +229,8 @@ class Driver:
         """During `pumped`: whether only indexes and counters changed since the last call."""
         self.clock = clock
         self._inbox: list[Input] = []
+        self._has_other_author = False
+        """Whether commands may have another effect here than at their leader."""
         self._pumping = False
         self._pumped = pumped
         self._current_thread = current_thread
@@ -251,7 +257,14 @@ class Driver:
         self._results = Results(raft, machine, health, self.requests, self._enqueue)
         compaction = self.journal.compaction
         self._applier = Applier(
-            machine, health, self.requests, self._results, compaction, clock, self._enqueue
+            machine,
+            health,
+            self.requests,
+            self._results,
+            compaction,
+            clock,
+            put=self._enqueue,
+            on_runtime_change=lambda index: self._snapshots.on_runtime_change(index),  # noqa: PLW0108 - it is made below
         )
 
         # The state, and what watches it.
@@ -546,7 +559,8 @@ class Driver:
         return name
 
     def close_term(self) -> None:
-        """If this member leads, accept no more commands, and mark the effect of the last ones."""
+        """Whenever this member leads, accept no more commands, and mark the last ones."""
+        self._marks.is_closing = True
         if self.raft.leadership is not None:
             self.put(Closing())
 
@@ -554,12 +568,20 @@ class Driver:
     def is_term_closed(self) -> bool:
         """Whether waiting after `close_term` would confirm nothing more.
 
-        A lost majority is no reason to stop waiting, because it may be about to reconnect.
+        A leader keeps waiting without a majority, which may be about to reconnect.
         """
         raft = self.raft
-        if raft.leadership is None or not raft.leadership.is_closing or self.health.error:
+        if self.health.error:
             return True
+        if raft.leadership is None:
+            may_elect = is_quorum(raft.configuration, raft.connected | {raft.node_id})
+            return not (may_elect and self._marks.awaits_successor)
         return self._marks.is_complete and raft.applied_index == raft.log.last_index
+
+    @property
+    def closing_timeout(self) -> float:
+        """The seconds to wait for `is_term_closed`. They allow for an election."""
+        return _CLOSING_TIMEOUTS * self.raft.config.election_timeout
 
     def step_down(self) -> bool:
         """If this member is the leader, ask another voter to start an election.
@@ -920,7 +942,7 @@ class Driver:
         if self.health.blocked is not None:
             self._on_state_failed(self.health.blocked.message)
         self._log_clock.on_applied(self._now)
-        if needs_review:
+        if needs_review or self._has_other_author:
             self._review()
         if (leadership := self.raft.leadership) is not None:
             if (
@@ -947,6 +969,12 @@ class Driver:
             self._leave_routine()
         self._results.review()
         self._marks.review(self._now)
+        evidence = self.machine.evidence
+        self._has_other_author = not evidence.are_successes_final(self.machine.programs.runtime)
+        awaits_mark = self._has_other_author and evidence.changed > evidence.marked
+        if awaits_mark != self.health.awaits_mark:
+            self.health.awaits_mark = awaits_mark
+            self._leave_routine()
 
     def _on_replay_error(self, error: str) -> None:
         self._leave_routine()

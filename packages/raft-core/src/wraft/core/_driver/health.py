@@ -31,6 +31,8 @@ class StateHealth(Struct):
     so that the others need not wait for them."""
     vouches: bool = False
     """Whether this member leads, and decides what the commands of its term do (`results`)."""
+    awaits_mark: bool = False
+    """Whether the state has commands that their leader, with another runtime, may have refused."""
 
     def heal(self) -> None:
         """Note that the state has been replaced, confirmed or accepted."""

@@ -7,13 +7,16 @@ It appends one:
 - as soon as commands pause, with a digest if the state is small, and otherwise once a second;
 - with the digest of each round of comparisons (`corruption`);
 - before it stops, with a digest.
+
+A leader that is deposed cannot mark its last commands. It stops only once a successor answers for
+them, because one with another runtime needs this member's state.
 """
 
 from collections.abc import Callable
 from math import inf
 from typing import Final
 
-from wraft.core._consensus.effects import Declared, Input, Marked
+from wraft.core._consensus.effects import Closing, Declared, Input, Marked
 from wraft.core._consensus.state import RaftState
 from wraft.core._driver.health import StateHealth
 from wraft.core._driver.timer_queue import Timed
@@ -57,7 +60,11 @@ class Marks(Timed):
         is_protected = getattr(type(state), "mirror", True) is not False
         is_enabled = raft.config.compare_interval < inf
         self.has_digests = is_protected and is_enabled and is_compared(state)
+        self.is_closing = False
+        """Whether this member is stopping, and so closes any term that it still wins."""
         self._author: Author | None = None
+        self._led_term: Term = 0
+        """The latest term that this member has led as an author."""
         self._term: Term = 0
         """The term to which the next two fields belong."""
         self._marked: Index = 0
@@ -74,6 +81,11 @@ class Marks(Timed):
     def review(self, now: float) -> None:
         """React to a new term, release or mark, or to a change in this member's health."""
         is_new = self._declare()
+        if (leadership := self._raft.leadership) is not None:
+            if self._author is not None:
+                self._led_term = self._raft.term
+            if self.is_closing and not leadership.is_closing:
+                self._put(Closing())
         if not self._health.vouches:
             return
         evidence = self._machine.evidence
@@ -124,6 +136,16 @@ class Marks(Timed):
         if not self._health.vouches or not machine.sessions.command_count:
             return True
         return machine.evidence.changed <= (self._digested if self.has_digests else self._marked)
+
+    @property
+    def awaits_successor(self) -> bool:
+        """Whether this former leader may have left commands that no later one answers for."""
+        raft, evidence = self._raft, self._machine.evidence
+        is_pending = evidence.author is not None and evidence.author.runtime is None
+        if not self._led_term or (evidence.term > self._led_term and not is_pending):
+            return False
+        confirmed = evidence.digested if self.has_digests else evidence.marked
+        return raft.applied_index < raft.log.last_index or evidence.changed > confirmed
 
     def due(self, now: float) -> None:
         """Append a mark if commands have paused, or if the last one was long ago."""

@@ -4,6 +4,9 @@ A follower with another runtime than its leader's must not replace its log with 
 leader could correct. While commands keep arriving, its latest values are never confirmed. So it
 asks for a round of digests, takes the snapshot at that round's entry, and holds it until the
 leader's mark confirms it.
+
+A member also takes one just before the first term of a leader with another runtime. Otherwise its
+log would have the commands of two runtimes, and neither could replay it if that leader were lost.
 """
 
 import logging
@@ -92,6 +95,17 @@ class Snapshots:
             else:
                 self.is_postponed = False
 
+    def on_runtime_change(self, index: Index) -> None:
+        """Store what this runtime has computed. The state has applied exactly entry `index`."""
+        evidence, stored = self._machine.evidence, self._compaction.snapshot_index
+        is_own = evidence.are_successes_final(self._machine.programs.runtime)
+        # The next leader may accept a command whose failure nobody has marked.
+        if not is_own or evidence.foreign_change or evidence.failures or self._why_unconfirmed():
+            return
+        # The checkpoint would remove a later digest from the journal.
+        if evidence.changed > stored and self._journal.digest_index <= index:
+            self._take_at(index)
+
     def _release(self, held: _Held) -> bool:
         """Store the held snapshot if its mark has confirmed it. Return whether it was stored."""
         evidence, index = self._machine.evidence, held.taken.index
@@ -145,6 +159,10 @@ class Snapshots:
         index = self._raft.applied_index
         if index <= compaction.snapshot_index and not is_repaired:
             return  # The journal has this snapshot, or the storage is writing it.
+        self._take_at(index)
+
+    def _take_at(self, index: Index) -> None:
+        compaction = self._compaction
         started = self._clock()
         is_slow = compaction.is_slow
         if data := self._checked():

@@ -49,8 +49,8 @@ class JournalWriter:
         """The last entry in the latest snapshot that the storage has confirmed."""
         self.unreported_write: WriteId = 0
         """A durable write that nothing is waiting for, which the next step will report."""
-        self.digest_index: Index = 0
-        """The last entry that the latest digest covers, if it was written since the start."""
+        self.digest_index: Index = 0 if restored.digest is None else restored.digest.index
+        """The last entry that the latest digest covers."""
         self._node_id = restored.node_id
         self._sequence = restored.sequence
         self._storage = storage

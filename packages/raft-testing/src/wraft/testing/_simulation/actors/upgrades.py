@@ -239,7 +239,7 @@ class Upgrades(Actor):
             cluster.schedule.after(down * self._events.active, cluster.start, name)
 
         driver.close_term()
-        wait(lambda: driver.is_term_closed, transfer, cluster.now + timeout)
+        wait(lambda: driver.is_term_closed, transfer, cluster.now + driver.closing_timeout)
 
     def _drivers(self) -> list[Driver]:
         members = self._cluster.members.values()
