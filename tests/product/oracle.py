@@ -20,6 +20,8 @@ from tests.product.world import Element
 _BOT = "bot"
 _NO_ROOM = r"not saved: there is no room for more\. [^.]*\. It contained “(\w+)”"
 _UNDECIDED = "Connecting…", "Saving…"
+_UNCONFIRMED = "Checking the newest changes…"
+"""With this, the page calls nothing saved."""
 _STORING_TIME = 0.25
 """Seconds within which a pending change must be on disk."""
 _FOR_OWNERS = "owner-link", "new-link", "change-kind", "choose-kept", "kept-link"
@@ -283,6 +285,8 @@ class Oracle:
                 continue
             if link in self._older_links[fact.link] and ":" not in text:
                 raise BrokenPromise("private", f"{person} sees {text} under an old link")
+            if page.text_of("saving").startswith(_UNCONFIRMED):
+                continue
             if not fact.is_described or fact.is_at_risk:
                 fact.is_at_risk = "Saved on this device" in page.text_of("saving")
                 fact.is_described |= not page.text_of("saving").startswith(_UNDECIDED)

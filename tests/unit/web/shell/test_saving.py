@@ -94,6 +94,7 @@ EXAMPLES: list[tuple[dict[str, Any], str, str]] = [
         "Changes wait here. 2 devices must come back.",
     ),
     ({"leader": None}, "fragile", "Connecting…"),
+    ({"comparison": Comparison(awaits_leader=True)}, "fragile", "Checking the newest changes…"),
     ({"recovering": True}, "fragile", "Getting the newest changes…"),
     ({**LEARNER, "learners": ()}, "fragile", "Getting the newest changes…"),
     (

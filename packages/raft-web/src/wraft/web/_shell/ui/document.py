@@ -152,6 +152,7 @@ class Document:
         self.refresh_app()
 
     def _draw_app(self) -> None:
+        self._shell_drawing.flush()  # An older bar could make a false claim about the new data.
         try:
             if self.app is not None:
                 self.app.refresh()

@@ -179,6 +179,8 @@ def _waiting(status: Status, reach: _Reach) -> Iterator[Saving]:
 def _impaired(status: Status, reach: _Reach, *, is_slow: bool) -> Iterator[Saving]:
     if status.node_id in status.comparison.corrupt_members:
         yield Saving(Level.HALTED, _("This device has other data."), _("Keep this page open."))
+    if status.comparison.awaits_leader:
+        yield Saving(Level.FRAGILE, _("Checking the newest changes…"))
     if status.recovering or status.node_id not in reach.members:
         yield Saving(Level.FRAGILE, _("Getting the newest changes…"))
     if is_slow:  # A frozen voter still counts as connected.
