@@ -36,6 +36,7 @@ def test_a_member_has_the_data_when_it_has_applied_the_entry_that_added_it() -> 
         ({}, {}, "Looking for the list…", False),
         ({}, {"peers": ["connecting"]}, "Connecting to another device…", False),
         ({}, {"peers": ["waiting"], "connection_error": "No way."}, "No way.", False),
+        ({"connected": ("b",)}, {"connection_error": "No way."}, "No way.", False),
         (
             {"connected": ("b",), "peers_in_cluster": ("b",)},
             {"peers": ["connected"]},

@@ -129,6 +129,7 @@ class Notifications:
             driver.machine.unstorable,
             driver.quota.usage().alarm,
             driver.corruption.corrupt_members,
+            driver.health.awaits_mark,
             outdated_members(raft),
             lagging_members(raft),
             (raft.amnesia.recovering, len(raft.amnesia.recovering_members)),

@@ -65,7 +65,7 @@ class Network:
         document = self._document
         if not document.has_webrtc() and self.keepers is None:
             return no_webrtc_notice(status, document.settings.noun)
-        self._failures.on_connected(status.connected)
+        self._failures.keep_only(self.direct.stats().keys() - status.connected)
         introducer = self.introducer_state()
         offline = document.is_offline()
         return self._failures.describe(introducer, self.direct.error, offline=offline)

@@ -97,9 +97,12 @@ class ConnectionFailures:
         elif isinstance(event, IntroducerRejected) and event.fatal:
             self._refusal_code = event.code
 
-    def on_connected(self, peers: Iterable[str]) -> None:
-        """Forget the failures of devices that are connected in another way, through a keeper."""
-        self._unreachable.difference_update(peers)
+    def keep_only(self, peers: Iterable[str]) -> None:
+        """Forget the failures of all other devices.
+
+        No event reports that one is connected through a keeper, or left while this one was offline.
+        """
+        self._unreachable.intersection_update(peers)
 
     def has_silent_peer(self, introducer: str) -> bool:
         """Whether all that fails is that a device does not answer."""

@@ -32,7 +32,7 @@ def describe_opening(facts: Facts) -> Opening:
         return Opening(nobody, may_last=True, needs_sender=True, request=request)
     if status.connected and (status.voters or not lacks_source(status)):
         return Opening(_getting(facts), may_last=is_stuck)
-    if facts.connection_error and not status.connected:
+    if facts.connection_error:
         if not facts.has_silent_peer:
             request = ""
         return Opening(facts.connection_error, may_last=True, request=request, links_to_check=True)
