@@ -323,6 +323,8 @@ def test_the_writes_of_two_libraries_survive_the_loss_of_the_second_leader(libra
     script.store(new, DISPUTED + 6)
     acknowledged = dict(new.ledger.values)
     script.cluster.crash(new.node_id)
+    script.run(6.0)
+    assert "at the last leader but not here, make it here too" in str(script.read(old))
     others = [member for member in script.members if member is not new]
     script.restart(LIBRARIES[library], *others, wait=4.0)
     assert script.read(old) == acknowledged

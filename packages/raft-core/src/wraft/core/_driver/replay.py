@@ -27,6 +27,10 @@ within a round trip."""
 _VERDICT_TIMEOUTS: Final = 4
 """How long a follower waits for a round of comparisons, which reports its difference to all."""
 
+_FOLLOW_THE_LEADER: Final = (
+    "If the change was made at the last leader but not here, make it here too"
+)
+
 
 class ReplayCheck(Timed):
     """Turns the evidence into this member's health, and looks for a state to adopt.
@@ -104,8 +108,9 @@ class ReplayCheck(Timed):
                 f"replaying entries {first} to {last} does not reproduce the state that was "
                 "acknowledged. Python, a dependency or the time zone has changed, a release was "
                 "amended, or a command is not deterministic. If a member that has the data is "
-                "connected, this one repairs itself. The log is intact: undo that change if there "
-                f"is none, or give up the writes that differ and {accept}"
+                "connected, this one repairs itself within eight minutes. The log is intact: undo "
+                f"that change if there is none. {_FOLLOW_THE_LEADER}. Otherwise give up the writes "
+                f"that differ and {accept}"
             )
         last = max(evidence.foreign_change, evidence.foreign_failure)
         return (
@@ -113,7 +118,7 @@ class ReplayCheck(Timed):
             "acknowledged: their leader stopped before it recorded that effect, and Python, a "
             "dependency or the time zone has changed since, or a release was amended. The log is "
             "intact: undo that change, start one member and stop it cleanly, and then repeat the "
-            f"change. Otherwise {accept}"
+            f"change. {_FOLLOW_THE_LEADER}. Otherwise {accept}"
         )
 
     def due(self, now: float) -> None:
