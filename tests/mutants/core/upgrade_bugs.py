@@ -114,7 +114,7 @@ UPGRADE_BUGS = (
     Bug(
         "a member keeps the commands of two runtimes in its log",
         "on_runtime_change",
-        "self._take_at(index)",
+        "self._take_at(index, keeps_trailing=False)",
         "pass",
         (),
         shown_by="test_members_that_missed_a_change_of_library_replay_with_each_library_in_turn",

@@ -407,3 +407,22 @@ def test_a_follower_says_that_it_has_a_command_which_its_leader_may_have_refused
 def test_a_follower_with_its_leaders_runtime_awaits_no_confirmation(script):
     script.store(script.follower, ACCEPTED)
     assert not script.follower.driver.corruption.comparison().awaits_leader
+
+
+def test_a_member_that_is_behind_gets_the_earlier_librarys_commands_as_a_snapshot():
+    script = Script()
+    cluster, old, new = script.cluster, script.leader, script.follower
+    [third] = {*script.members} - {old, new}
+    cluster.crash(third.node_id)
+    script.store(old, DISPUTED)
+    script.run(3.0)
+    new.take_snapshot()
+    script.run(0.05)
+    script.restart(LIBRARIES["other values"], new)
+    old.driver.transfer_leadership(new.node_id, 1.0, lambda _: None)
+    script.run(2.0, lambda: new.driver.health.vouches)
+    script.store(new, DISPUTED + 6)
+    acknowledged = dict(new.ledger.values)
+    cluster.crash(new.node_id)
+    script.restart(LIBRARIES["other values"], third, wait=8.0)
+    assert script.read(third) == acknowledged

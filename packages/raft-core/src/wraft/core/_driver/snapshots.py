@@ -104,7 +104,7 @@ class Snapshots:
             return
         # The checkpoint would remove a later digest from the journal.
         if evidence.changed > stored and self._journal.digest_index <= index:
-            self._take_at(index)
+            self._take_at(index, keeps_trailing=False)  # A member that is behind needs it too.
 
     def _release(self, held: _Held) -> bool:
         """Store the held snapshot if its mark has confirmed it. Return whether it was stored."""
@@ -159,14 +159,13 @@ class Snapshots:
         index = self._raft.applied_index
         if index <= compaction.snapshot_index and not is_repaired:
             return  # The journal has this snapshot, or the storage is writing it.
-        self._take_at(index)
+        self._take_at(index, keeps_trailing=not compaction.is_slow)
 
-    def _take_at(self, index: Index) -> None:
+    def _take_at(self, index: Index, *, keeps_trailing: bool) -> None:
         compaction = self._compaction
         started = self._clock()
-        is_slow = compaction.is_slow
         if data := self._checked():
-            self._put(SnapshotTaken(index, data, keeps_trailing=not is_slow))
+            self._put(SnapshotTaken(index, data, keeps_trailing=keeps_trailing))
         self._machine.observers.report_progress()
         seconds = compaction.snapshot_seconds = self._clock() - started
         if seconds > self._raft.config.election_timeout / 2:
