@@ -128,6 +128,14 @@ UPGRADE_BUGS = (
         shown_by="test_a_failure_that_the_next_leader_overrules_does_not_replace_the_log",
     ),
     Bug(
+        "a leader vouches for an adopted state that is not durable",
+        "_execute_with_changes",
+        "self.health.awaits_storage = True",
+        "pass",
+        (),
+        shown_by="test_a_leader_marks_an_adopted_state_only_once_that_is_durable",
+    ),
+    Bug(
         "a deposed leader stops before its successor has its state",
         "is_term_closed",
         "may_elect and ",

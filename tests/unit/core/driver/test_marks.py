@@ -1,5 +1,7 @@
 """Members with different versions of a library, in scripted histories on virtual time."""
 
+from types import SimpleNamespace
+
 import pytest
 from msgspec.structs import replace
 
@@ -426,3 +428,36 @@ def test_a_member_that_is_behind_gets_the_earlier_librarys_commands_as_a_snapsho
     cluster.crash(new.node_id)
     script.restart(LIBRARIES["other values"], third, wait=8.0)
     assert script.read(third) == acknowledged
+
+
+def lead_with_an_adopted_state(script, prepare):
+    """Make a leader of a follower whose replay differs, and run until it is repaired."""
+    new = script.follower
+    script.store(script.leader, DISPUTED)
+    script.run(3.0)
+    script.restart(LIBRARIES["stricter"], new, wait=0.0)
+    new.driver.corruption.keep = lambda _state: prepare(new)
+    script.run(1.0, lambda: new.raft.leader)
+    script.leader.driver.transfer_leadership(new.node_id, 1.0, lambda _: None)
+    script.run(1.0, lambda: new.driver.corruption.repairs)
+    assert new.raft.leadership
+    assert new.driver.corruption.repairs
+    return new
+
+
+def test_a_leader_marks_an_adopted_state_only_once_that_is_durable():
+    script = Script()
+    new = lead_with_an_adopted_state(script, lambda new: setattr(new.storage, "delay", lambda: 0.1))
+    script.run(0.05)
+    assert not new.driver.health.vouches
+    assert script.store(new, ACCEPTED).status == APPLIED
+
+
+def test_a_leader_serves_an_adopted_state_that_it_cannot_store():
+    def fill(new):
+        new.driver.journal.compaction._storage = SimpleNamespace(
+            can_store_checkpoint=lambda _size: False, free_space=lambda: None
+        )
+
+    script = Script()
+    assert script.store(lead_with_an_adopted_state(script, fill), ACCEPTED).status == APPLIED

@@ -899,9 +899,9 @@ class Driver:
             self._log_clock.on_applied(self._now)
             self._results.on_state_replaced()
             self.requests.asked_leader = None
-            self._review()
+            self.health.awaits_storage = True
             self._snapshots.take(is_repaired=True)
-        elif self.error is None:
+        if self.error is None:
             self._review()
         if self.error is None and self.journal.compaction.is_requested:
             self._snapshots.take()
@@ -963,6 +963,8 @@ class Driver:
     def _review(self) -> None:
         """Act on what the marks say about the state. Call this once the state is up to date."""
         had_error = self.health.replay_error
+        if self.compaction_error:  # It could wait forever.
+            self.health.awaits_storage = False
         self._replay.review(self._now)
         if had_error and not self.health.replay_error:  # Another start would replay the same.
             self.journal.compaction.is_requested = True
@@ -1038,12 +1040,16 @@ class Driver:
             return
         if write is None:  # A digest, which nothing waits for.
             return
+        needs_review = False
         if type(write) is Checkpoint:
             self.journal.durable_snapshot_index = write.snapshot.index
+            needs_review, self.health.awaits_storage = self.health.awaits_storage, False
+            if needs_review:
+                self._leave_routine()
         self.peers.outbox.durable_write = write.id
         if self.peers.outbox.waiting_for_disk:
             self.peers.outbox.send_waiting()
-        if self.raft.awaits_write():
+        if needs_review or self.raft.awaits_write():
             self.journal.unreported_write = 0
             self._inbox.append(Persisted(write.id))
             self._pump()

@@ -31,6 +31,9 @@ class StateHealth(Struct):
     so that the others need not wait for them."""
     vouches: bool = False
     """Whether this member leads, and decides what the commands of its term do (`results`)."""
+    awaits_storage: bool = False
+    """Whether the state was adopted and is not durable yet. A leader does not vouch for it, because
+    after a crash its runtime could not reproduce what its marks build on."""
     awaits_mark: bool = False
     """Whether the state has commands that their leader, with another runtime, may have refused."""
 

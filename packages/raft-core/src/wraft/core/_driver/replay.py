@@ -75,6 +75,7 @@ class ReplayCheck(Timed):
             raft.leadership is not None
             and evidence.term == raft.term
             and not (health.error or health.abstains or evidence.suspect_since)
+            and not health.awaits_storage
             and not self._machine.programs.releases.is_draft
         )
 
