@@ -98,7 +98,7 @@ UPGRADE_BUGS = (
     Bug(
         "a leader marks another runtime's values without their digest",
         "_append",
-        "if foreign > self._marked and ",
+        "if (has_inherited or foreign > self._marked) and ",
         "if False and ",
         (),
         shown_by="test_values_that_a_leader_serves_from_its_earlier_library_survive_its_crash",
@@ -134,6 +134,14 @@ UPGRADE_BUGS = (
         "pass",
         (),
         shown_by="test_a_leader_marks_an_adopted_state_only_once_that_is_durable",
+    ),
+    Bug(
+        "a leader with another runtime inherits values without marking their digest",
+        "_append",
+        "has_inherited or ",
+        "",
+        (),
+        shown_by="test_a_leaders_first_mark_confirms_a_replay_of_another_librarys_commands",
     ),
     Bug(
         "a deposed leader stops before its successor has its state",

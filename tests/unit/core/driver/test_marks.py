@@ -233,6 +233,7 @@ def test_installing_the_leaders_library_does_not_confirm_the_values_in_a_snapsho
     old, new, third = commit_before_the_first_mark(script)
     stop_with_a_snapshot(script, new)
     script.restart(ORIGINAL, old, third, wait=0.0)
+    old.driver.machine.note_digest = lambda *_: 0  # Earlier versions marked none here.
     assert serve_without_a_digest(script, old) == DISPUTED
     script.restart(LIBRARIES["other values"], third, wait=0.0)
     script.restart(ORIGINAL, new, wait=4.0)
@@ -461,3 +462,22 @@ def test_a_leader_serves_an_adopted_state_that_it_cannot_store():
 
     script = Script()
     assert script.store(lead_with_an_adopted_state(script, fill), ACCEPTED).status == APPLIED
+
+
+def test_a_leaders_first_mark_confirms_a_replay_of_another_librarys_commands():
+    script = Script()
+    leader = script.leader
+    others = [member for member in script.members if member is not leader]
+    script.store(leader, ACCEPTED)
+    leader.take_snapshot()
+    script.run(0.005)  # It crashes before a digest is due.
+    script.restart(LIBRARIES["harmless"], *script.members, wait=0.0)
+    for member in others:
+        member.driver.corruption.fetch = lambda *_: None  # The leader is lost before any repair.
+        script.cluster.slow_clock(member.node_id, 2.0)
+    script.run(2.0, lambda: leader.driver.health.vouches)
+    assert script.store(leader, ACCEPTED + 6).status == APPLIED
+    script.cluster.crash(leader.node_id)
+    script.run(2.0)
+    script.restart(LIBRARIES["harmless"], *others, wait=4.0)
+    assert script.read(script.follower) == {ACCEPTED: ACCEPTED, ACCEPTED + 6: ACCEPTED + 6}

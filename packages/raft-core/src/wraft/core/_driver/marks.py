@@ -4,6 +4,7 @@ It appends one:
 
 - immediately after a failure, and after the previous term's last commands, because their results
   wait for it;
+- with a digest if it succeeds a leader with another runtime, to confirm that one's commands;
 - as soon as commands pause, with a digest if the state is small, and otherwise once a second;
 - with the digest of each round of comparisons (`corruption`);
 - before it stops, with a digest.
@@ -202,8 +203,10 @@ class Marks(Timed):
             return
         evidence, digest = machine.evidence, b""
         foreign = evidence.last_foreign_to(self._author, machine.programs.runtime)
-        if foreign > self._marked and not with_digest:
-            # Its values come from a snapshot, and a replay with its runtime may not reproduce them.
+        is_first = evidence.author != self._author and self._marked <= evidence.marked
+        has_inherited = is_first and self.has_digests and evidence.changed > evidence.digested
+        if (has_inherited or foreign > self._marked) and not with_digest:
+            # Another runtime has computed its values, and a replay with this one may differ.
             machine.note_digest(index)
             with_digest = True
         if with_digest:
