@@ -144,6 +144,14 @@ UPGRADE_BUGS = (
         shown_by="test_a_leaders_first_mark_confirms_a_replay_of_another_librarys_commands",
     ),
     Bug(
+        "a first mark confirms the commands after the last one that it covers",
+        "awaits_author",
+        "last > self.foreign_change and ",
+        "False and ",
+        (),
+        shown_by="test_a_first_mark_leaves_the_commands_after_its_index_unconfirmed",
+    ),
+    Bug(
         "a deposed leader stops before its successor has its state",
         "is_term_closed",
         "may_elect and ",

@@ -163,3 +163,15 @@ def test_nothing_is_checked_after_a_leader_without_marks():
     replay.command()
     replay.elect(NEW_LIBRARY)
     assert not replay.evidence.suspect_since
+
+
+def test_a_first_mark_leaves_the_commands_after_its_index_unconfirmed():
+    replay = Replay(OLD)
+    replay.elect(NEW_LIBRARY)
+    start = replay.index
+    replay.command()
+    first = Mark(Author(NEW_LIBRARY, has_digests=True), 1, start, 0, b"same")
+    replay.noop(encode_mark(first), (start, b"same"))
+    assert replay.evidence.awaits_author
+    replay.mark(NEW_LIBRARY, b"also", b"also")
+    assert not replay.evidence.awaits_author

@@ -159,8 +159,15 @@ class Evidence(Struct, array_like=True):
     @property
     def awaits_author(self) -> bool:
         """Whether the state has values that a leader with other libraries may yet mark."""
-        is_pending = self.author is not None and self.author.runtime is None
-        return is_pending and any(last > self.marked for _, last in self.undecided_runtimes)
+        if (author := self.author) is None:
+            return False
+        unmarked = [pair for pair in self.undecided_runtimes if pair[1] > self.marked]
+        # Its first mark need not cover all commands that were applied before it became the author.
+        return any(
+            author.runtime is None
+            or (last > self.foreign_change and author.may_compute_otherwise(runtime))
+            for runtime, last in unmarked
+        )
 
     def last_foreign_to(self, author: Author, own: Runtime) -> Index:
         """Return the last undecided entry that only this author's digest can confirm, or 0."""
