@@ -80,10 +80,11 @@ def test_processes_with_a_random_state_say_so_and_take_one_state(
     assert restarted.status["comparison"]["mismatch"] is None
 
 
-@pytest.mark.nightly
-def test_a_killed_process_reports_a_replay_that_differs_and_keeps_its_data(
+@pytest.fixture
+def misreading(
     new_cluster: Cluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+) -> MemberProcess:
+    """A member that was killed, and has noticed that it now splits its words differently."""
     (tmp_path / "words.py").write_text(PROGRAM)
     member = new_cluster.member("a", state="words:Words")
     member.program = tmp_path
@@ -101,19 +102,39 @@ def test_a_killed_process_reports_a_replay_that_differs_and_keeps_its_data(
     monkeypatch.setenv("WORD_SEPARATOR", "e")
     member.start(*STEADY)
     wait_until(lambda: "does not reproduce the state" in member.log)
-    doctor = " ".join(member.call("doctor").out.split())
+    return member
+
+
+def words(member: MemberProcess) -> set[str]:
+    return set(json.loads(member.run("state"))["words"])
+
+
+@pytest.mark.nightly
+def test_a_killed_process_reports_a_replay_that_differs_and_keeps_its_data(
+    misreading: MemberProcess, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    doctor = " ".join(misreading.call("doctor").out.split())
     assert "it differs in: words" in doctor
     assert "--accept-replay" in doctor
-    member.stop()
+    misreading.stop()
+
+    misreading.start(*STEADY)  # As a supervisor would, before anybody has undone the change.
+    assert misreading.call("propose", '"more"').code
+    assert misreading.status["log"]["snapshot_index"] == 0
+    misreading.stop()
 
     monkeypatch.delenv("WORD_SEPARATOR")
-    member.start()
-    member.run("propose", '"more"')
-    assert (member.status["state"]["error"], member.status["log"]["snapshot_index"]) == (None, 0)
-    member.kill()
+    misreading.start()
+    misreading.run("propose", '"again"')
+    assert misreading.status["state"]["error"] is None
+    assert words(misreading) == {"Tea", "more", "again"}
 
-    monkeypatch.setenv("WORD_SEPARATOR", "e")
-    member.start()
-    assert member.call("propose", '"more"').code
-    member.run("snapshot", "--accept-replay")
-    member.run("propose", '"more"')
+
+@pytest.mark.nightly
+def test_a_process_serves_a_replay_that_differs_once_it_is_accepted(
+    misreading: MemberProcess,
+) -> None:
+    assert misreading.call("propose", '"more"').code
+    misreading.run("snapshot", "--accept-replay")
+    misreading.run("propose", '"again"')
+    assert words(misreading) == {"T", "a", "mor", "", "again"}

@@ -120,6 +120,14 @@ UPGRADE_BUGS = (
         shown_by="test_members_that_missed_a_change_of_library_replay_with_each_library_in_turn",
     ),
     Bug(
+        "a leader that names no runtime is taken to have its predecessor's",
+        "_runtime_changes",
+        "(mark := decode_mark(entry)):",
+        "(mark := decode_mark(entry)) and mark.author.runtime:",
+        (),
+        shown_by="test_a_log_stays_replayable_if_the_new_librarys_leader_begins_its_term_in_doubt",
+    ),
+    Bug(
         "a change of runtime stores a failure that no mark has recorded",
         "on_runtime_change",
         " or evidence.failures",

@@ -431,12 +431,12 @@ def test_a_member_that_is_behind_gets_the_earlier_librarys_commands_as_a_snapsho
     assert script.read(third) == acknowledged
 
 
-def lead_with_an_adopted_state(script, prepare):
+def lead_with_an_adopted_state(script, prepare, library="stricter"):
     """Make a leader of a follower whose replay differs, and run until it is repaired."""
     new = script.follower
     script.store(script.leader, DISPUTED)
     script.run(3.0)
-    script.restart(LIBRARIES["stricter"], new, wait=0.0)
+    script.restart(LIBRARIES[library], new, wait=0.0)
     new.driver.corruption.keep = lambda _state: prepare(new)
     script.run(1.0, lambda: new.raft.leader)
     script.leader.driver.transfer_leadership(new.node_id, 1.0, lambda _: None)
@@ -444,6 +444,17 @@ def lead_with_an_adopted_state(script, prepare):
     assert new.raft.leadership
     assert new.driver.corruption.repairs
     return new
+
+
+def test_a_log_stays_replayable_if_the_new_librarys_leader_begins_its_term_in_doubt():
+    script = Script()
+    new = lead_with_an_adopted_state(script, lambda _new: None, "other values")
+    assert script.store(new, DISPUTED + 6).status == APPLIED
+    acknowledged = dict(new.ledger.values)
+    script.cluster.crash(new.node_id)
+    others = [member for member in script.members if member is not new]
+    script.restart(LIBRARIES["other values"], *others, wait=8.0)
+    assert script.read(script.leader) == acknowledged
 
 
 def test_a_leader_marks_an_adopted_state_only_once_that_is_durable():
