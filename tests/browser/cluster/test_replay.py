@@ -48,6 +48,13 @@ from expenses.state import Expenses
 releases = releases_of(Expenses)
 LIBRARIES = runtime_of(releases, releases.own).libraries
 """
+NOTE_THE_BAR = """() => {
+    window.seen = [];
+    new MutationObserver(() => seen.push([
+        document.querySelector("[data-testid=committed]").textContent,
+        document.querySelector("[data-testid=saving]").textContent,
+    ])).observe(document.body, { subtree: true, childList: true, characterData: true });
+}"""
 
 
 class Upgrades(Versions):
@@ -97,7 +104,8 @@ class Upgrades(Versions):
         project = PROJECT.replace('"msgspec"', f'"msgspec", "labels=={version}"')
         (app / "pyproject.toml").write_text(f'{project}\n[tool.uv]\nfind-links = ["wheels"]\n')
         facts = (
-            'h.p(f"{state.due:.0f}", data_testid="due"), h.p(LIBRARIES, data_testid="libraries")'
+            'h.p(f"{state.due:.0f}", data_testid="due"), h.p(LIBRARIES, data_testid="libraries"), '
+            'h.p(str(len(room.state.items)), data_testid="committed")'
         )
         page = PAGE.replace("Version 1", f"Version {number}")
         (package / "page.py").write_text(
@@ -303,6 +311,28 @@ def test_an_upgrade_that_changes_nothing_shows_no_banner(
         device.shows(version, *LIST, "3 Taxi")
         expect(device.page.locator(".banner:visible")).to_have_count(0)
         assert device.errors == []
+
+
+@pytest.mark.nightly
+def test_a_follower_never_calls_a_change_saved_that_its_leader_refused(
+    world: World, host: Host, ann: Device
+) -> None:
+    bob = host.devices[0]
+    host.deploy(STRICTER)
+    bob.open()
+    bob.shows(STRICTER)
+    bob.save("Hotel")
+    is_well(bob, STRICTER, "1 Hotel")
+    ann.open(bob.fragment)
+    is_well(ann, FIRST, "1 Hotel")
+    ann.page.evaluate(NOTE_THE_BAR)
+    ann.save("me+shop")
+    # The rows would not do, because they include this window's pending changes.
+    ann.page.wait_for_function("seen.some(([committed]) => committed === '2')")
+    is_well(ann, FIRST, "1 Hotel")
+    ann.picture("repaired")
+    bars = [bar for committed, bar in ann.page.evaluate("seen") if committed == "2"]
+    assert not any(bar.startswith("Saved") for bar in bars), bars
 
 
 @pytest.mark.nightly
