@@ -314,22 +314,23 @@ def test_an_upgrade_that_changes_nothing_shows_no_banner(
 
 
 @pytest.mark.nightly
-def test_a_follower_never_calls_a_change_saved_that_its_leader_refused(
-    world: World, host: Host, ann: Device
-) -> None:
-    bob = host.devices[0]
+def test_a_follower_never_calls_a_change_saved_that_its_leader_refused(world: World) -> None:
+    world.has_keeper = False  # Then only Bob votes, so Ann cannot take over and accept the change.
+    host = world.host()
     host.deploy(STRICTER)
+    ann, bob = world.host("first").devices[0], host.devices[0]
     bob.open()
     bob.shows(STRICTER)
     bob.save("Hotel")
-    is_well(bob, STRICTER, "1 Hotel")
     ann.open(bob.fragment)
-    is_well(ann, FIRST, "1 Hotel")
+    ann.shows(FIRST, "1 Hotel")
+    expect(ann.by_id("saving")).to_contain_text("Saved")
     ann.page.evaluate(NOTE_THE_BAR)
     ann.save("me+shop")
     # The rows would not do, because they include this window's pending changes.
     ann.page.wait_for_function("seen.some(([committed]) => committed === '2')")
-    is_well(ann, FIRST, "1 Hotel")
+    ann.shows(FIRST, "1 Hotel")
+    expect(ann.by_id("saving")).to_contain_text("Saved")
     ann.picture("repaired")
     bars = [bar for committed, bar in ann.page.evaluate("seen") if committed == "2"]
     assert not any(bar.startswith("Saved") for bar in bars), bars
