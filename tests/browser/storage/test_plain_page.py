@@ -141,6 +141,7 @@ def test_a_process_says_why_it_does_not_vote_in_the_cluster_of_a_page(
 
 
 @pytest.mark.nightly
+@pytest.mark.timeout(600)  # It starts six pages, and a lost write shows only after a full wait.
 def test_a_plain_page_keeps_a_write_that_a_killed_browser_forgot(
     context: BrowserContext, own_browser: KillableBrowser, port: int
 ) -> None:
