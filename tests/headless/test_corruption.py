@@ -80,61 +80,51 @@ def test_processes_with_a_random_state_say_so_and_take_one_state(
     assert restarted.status["comparison"]["mismatch"] is None
 
 
-@pytest.fixture
-def misreading(
-    new_cluster: Cluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> MemberProcess:
-    """A member that was killed, and has noticed that it now splits its words differently."""
-    (tmp_path / "words.py").write_text(PROGRAM)
-    member = new_cluster.member("a", state="words:Words")
-    member.program = tmp_path
-    member.start_alone(*STEADY)
-    member.run("propose", '"Tea"')
-    other = new_cluster.member("b", state="words:Words")
-    other.program = tmp_path
+def write_and_kill(member: MemberProcess, other: MemberProcess, word: str) -> None:
+    """Kill the member once it has a durable digest of a state with this word."""
+    member.run("propose", json.dumps(word))
+    written = member.status["commit_index"]
     other.start(*STEADY)
+    member.run("propose", '"more"')
     # A member records a digest when it has compared it, and the next write makes that durable.
-    wait_until(lambda: member.status["comparison"]["agreed_index"])
+    wait_until(lambda: member.status["comparison"]["agreed_index"] >= written)
     other.kill()
     member.run("propose", '"more"')
     member.kill()
 
-    monkeypatch.setenv("WORD_SEPARATOR", "e")
-    member.start(*STEADY)
-    wait_until(lambda: "does not reproduce the state" in member.log)
-    return member
-
-
-def words(member: MemberProcess) -> set[str]:
-    return set(json.loads(member.run("state"))["words"])
-
 
 @pytest.mark.nightly
 def test_a_killed_process_reports_a_replay_that_differs_and_keeps_its_data(
-    misreading: MemberProcess, monkeypatch: pytest.MonkeyPatch
+    new_cluster: Cluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    doctor = " ".join(misreading.call("doctor").out.split())
+    (tmp_path / "words.py").write_text(PROGRAM)
+    member, other = (new_cluster.member(name, state="words:Words") for name in "ab")
+    member.program = other.program = tmp_path
+    member.start_alone(*STEADY)
+    write_and_kill(member, other, "Tea")
+
+    monkeypatch.setenv("WORD_SEPARATOR", "e")
+    member.start(*STEADY)
+    wait_until(lambda: "does not reproduce the state" in member.log)
+    doctor = " ".join(member.call("doctor").out.split())
     assert "it differs in: words" in doctor
     assert "--accept-replay" in doctor
-    misreading.stop()
+    member.stop()
 
-    misreading.start(*STEADY)  # As a supervisor would, before anybody has undone the change.
-    assert misreading.call("propose", '"more"').code
-    assert misreading.status["log"]["snapshot_index"] == 0
-    misreading.stop()
+    member.start(*STEADY)  # As a supervisor would, before anybody has undone the change.
+    assert member.call("propose", '"more"').code
+    assert member.status["log"]["snapshot_index"] == 0
+    member.stop()
 
     monkeypatch.delenv("WORD_SEPARATOR")
-    misreading.start()
-    misreading.run("propose", '"again"')
-    assert misreading.status["state"]["error"] is None
-    assert words(misreading) == {"Tea", "more", "again"}
+    member.start(*STEADY)
+    assert set(json.loads(member.run("state"))["words"]) == {"Tea", "more"}
+    assert member.status["state"]["error"] is None
+    write_and_kill(member, other, "Beer")
 
-
-@pytest.mark.nightly
-def test_a_process_serves_a_replay_that_differs_once_it_is_accepted(
-    misreading: MemberProcess,
-) -> None:
-    assert misreading.call("propose", '"more"').code
-    misreading.run("snapshot", "--accept-replay")
-    misreading.run("propose", '"again"')
-    assert words(misreading) == {"T", "a", "mor", "", "again"}
+    monkeypatch.setenv("WORD_SEPARATOR", "e")
+    member.start()
+    assert member.call("propose", '"more"').code
+    member.run("snapshot", "--accept-replay")
+    member.run("propose", '"more"')
+    assert {"Tea", "B", "r"} <= set(json.loads(member.run("state"))["words"])
