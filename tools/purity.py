@@ -16,7 +16,7 @@ PURE = frozenset(
     {"__future__", "abc", "array", "base64", "binascii", "bisect", "collections", "copy"}
     | {"dataclasses", "enum", "functools", "hashlib", "heapq", "inspect", "itertools", "math"}
     | {"operator", "random", "re", "string", "struct", "types", "typing", "weakref", "zlib"}
-    | {"contextlib", "contextvars", "decimal", "reprlib"}
+    | {"annotationlib", "contextlib", "contextvars", "decimal", "dis", "reprlib"}
 )
 """Modules of the standard library for pure modules. Of `random` they may use only `Random`."""
 
@@ -43,10 +43,13 @@ IMPURE = (
     "_release.authoring.helpers",
     "_release.authoring.losses",
     "_release.authoring.release",
+    "_release.authoring.renames",
+    "_release.authoring.routes",
     "_release.authoring.steps",
+    "_local_state.query_guard",
+    "_release.read_only",
     "_local_state.checks",
     "_protection.determinism.repetition",
-    "_protection.determinism.constants",
     "_protection.determinism.muting",
     "_protection.determinism.set_order",
     "_protection.determinism.watch",
@@ -74,6 +77,10 @@ WITH_IMPORTS = (
     "_release.live_globals",
     "_release.mutations",
     "_release.names",
+    "_release.nodes",
+    "_release.stored_data",
+    "_protection.clocks",
+    "_values.hints",
     "_release.rules",
     "_release.runtime",
     "_release.syntax",
@@ -90,6 +97,9 @@ WITH_INTROSPECTION = (
     "_values.equality",
     "_protection.global_data",
     "_values.isolation",
+    "_values.kinds",
+    "_commands.methods",
+    "_context",
     "_values.structure",
     "_values.exact_types",
     "_protection.reachable",
@@ -112,7 +122,7 @@ IMPURE_BUILTINS = frozenset({"open", "print", "input", "breakpoint", "__import__
 
 def check_module(module: str, source: str) -> Iterator[str]:
     """Yield what makes a module impure. `module` is its name in the core, like `_wire.codec`."""
-    if module in IMPURE:
+    if module.startswith(tuple(f"{name}." for name in IMPURE)) or module in IMPURE:
         return
     for node in ast.walk(ast.parse(source)):
         match node:
@@ -138,7 +148,7 @@ def _may_import(module: str, name: str) -> bool:
             return attribute == "Random"
         case ["datetime" | "gc" | "sys" | "uuid", *_] if module in WITH_INTROSPECTION:
             return True
-        case ["ast" | "importlib" | "pathlib" | "shlex" | "sys" | "textwrap", *_]:
+        case ["ast" | "importlib" | "pathlib" | "shlex" | "sys" | "textwrap" | "zoneinfo", *_]:
             return module in WITH_IMPORTS
         case ["traceback", "clear_frames"]:
             return module == "_commands.outcomes"

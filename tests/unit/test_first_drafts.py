@@ -72,7 +72,7 @@ class Dog(Struct):
 
 
 class Home(Struct):
-    pet: Cat | Dog | None = None  # must be tagged
+    pet: Cat | Dog | None = None  # Struct with a tag
     visitors: deque[str] | None = None  # use a list
 
 

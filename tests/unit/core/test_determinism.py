@@ -1,25 +1,24 @@
 """The checks name each mistake of a State at its first command, and let correct code pass."""
 
 import cProfile
-import datetime as dt
 import inspect
 import io
 import logging
-import os as os_module
-import random as random_module
+import os
+import random
 import runpy
-import secrets as secrets_module
+import secrets
 import sys
 import threading
-import time as time_module
-import uuid as uuid_module
+import time
+import uuid
 import zoneinfo
 from collections import defaultdict
 from contextlib import suppress
 from dataclasses import dataclass, field, make_dataclass
-from datetime import UTC, timedelta, timezone
+from datetime import UTC, datetime, timedelta, timezone
 from decimal import Decimal
-from functools import cache, cached_property
+from functools import cache
 from pathlib import Path
 from queue import SimpleQueue
 from typing import Any, ClassVar
@@ -32,28 +31,21 @@ from tests.unit.core.state_machine.large import Large
 from wraft.core import Context, RaftError, Refused, command
 from wraft.core._local_state.checks import StateChecks
 from wraft.core._protection.determinism.repetition import check_migrate
+from wraft.core._release import rules
 from wraft.core.errors import CommandFailed, InvalidState, NondeterminismError, StateFailed
 from wraft.testing import Replica, check_state
 
-# An assignment hides a module from the check at the start, which leaves those at run time.
-os = os_module
-random = random_module
-secrets = secrets_module
-time = time_module
-uuid = uuid_module
-dates = dt
-datetime = dates.datetime
 imported_time = time.time
 
 NAMES = ["ann", "ben", "cem", "dan"]
 LOG: list[str] = []
 GENERATOR = random.Random(1)
-STARTED = datetime.now(UTC)
-YEAR = STARTED.year
 
 
-class Ticket(Struct):
-    code: str = uuid.uuid4().hex
+@pytest.fixture(autouse=True)
+def _only_checks_at_run_time(monkeypatch: pytest.MonkeyPatch) -> None:
+    """They are for the clocks that the source does not show, such as those in a library."""
+    monkeypatch.setattr(rules, "find_effects", lambda *_: ())
 
 
 class Note(Struct):
@@ -91,11 +83,15 @@ class Game:
 
     @command
     def hour(self, context: Context) -> None:
-        self.number = datetime.fromtimestamp(context.now).hour
+        self.number = datetime.fromtimestamp(context.now).hour  # noqa: DTZ006 - the mistake
 
     @command
     def local(self, context: Context) -> None:
         self.number = datetime.fromtimestamp(context.now, UTC).astimezone().hour
+
+    @command
+    def epoch(self, context: Context) -> float:
+        return time.mktime(time.gmtime(context.now))
 
     @command
     def stamp(self, context: Context) -> str:
@@ -195,14 +191,6 @@ class Game:
         self.order.append(context.sender)
 
     @command
-    def constant(self, context: Context) -> int:
-        return YEAR
-
-    @command
-    def default(self, context: Context) -> str:
-        return Ticket().code
-
-    @command
     def on_the_class(self, context: Context) -> None:
         Game.sit()
 
@@ -230,7 +218,7 @@ def error_of(name: str) -> str:
         ("on_the_class", " creates a command without running it. Call self.sit(context"),
         ("colour", " calls hash()"),
         ("clock year stamp", " reads the clock"),
-        ("hour local", " uses this device's time zone"),
+        ("hour local epoch", " uses this device's time zone"),
         ("pop", " takes an arbitrary item with set.pop()"),
         ("loop unique winner keys refuse", " depends on the order of a set"),
         ("log", ": the global variable `LOG` has changed"),
@@ -245,8 +233,6 @@ def test_nondeterminism_is_reported_by_its_line(names: str, error: str) -> None:
 @pytest.mark.parametrize(
     "name, error",
     [
-        ("constant", "runs on import and reads the clock"),
-        ("default", "runs on import and uses random numbers"),
         ("pair", "depends on the order of a set"),
         ("remember", "the class variable Game.played has changed"),
         ("share", "is stored in two places, Game."),
@@ -412,7 +398,7 @@ class Careful(Struct, dict=True):
     order: list[str] = []
     total: float = 0.0
 
-    @cached_property
+    @property
     def rules(self) -> str:
         return "none"
 

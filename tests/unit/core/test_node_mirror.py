@@ -20,7 +20,7 @@ from tests.unit.core.releases import Code, builds_in, data_of
 from tests.unit.core.replay import RECORDED, Site
 from tests.waiting import eventually
 from wraft.core import Context, Node, Refused, Viewer, command
-from wraft.core.errors import InvalidState, OutcomeUnknown, StateFailed
+from wraft.core.errors import InvalidState, ResultLost, StateFailed
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.unstable import copy_of
 
@@ -292,7 +292,7 @@ async def test_a_value_that_contains_itself_stops_no_member(cycle: str) -> None:
     """Under Pyodide, encoding it would overflow JavaScript's stack."""
     site, kind = Site(), FoldersWithoutRollback
     async with site.run(kind()) as ann, site.run(kind(), "ben") as ben:
-        with pytest.raises(OutcomeUnknown, match="RecursionError"):
+        with pytest.raises(ResultLost, match="RecursionError"):
             await ann.propose(Folders.add("a", cycle))
         with pytest.raises(Refused):
             await ann.propose(Folders.add(""))

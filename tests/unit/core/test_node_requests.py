@@ -31,8 +31,10 @@ from wraft.core.errors import (
     NoLeader,
     OutcomeUnknown,
     RaftError,
+    ResultLost,
     Stopped,
     StorageFailed,
+    Unavailable,
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.unstable import ClientPort
@@ -85,8 +87,9 @@ async def test_failed_commands_raise_command_failed() -> None:
     async with summing() as node:
         with pytest.raises(CommandFailed, match="ValueError: 10 is too much"):
             await node.propose(10)
-        with pytest.raises(OutcomeUnknown, match="applied, but its result does not match"):
+        with pytest.raises(ResultLost, match="applied, but its result does not match") as lost:
             await node.propose(5)
+        assert not isinstance(lost.value, Unavailable | CommandFailed)  # Both invite a retry.
         with pytest.raises(TypeError, match="str is not a command of "):
             await node.propose("three")  # type: ignore[call-overload]
         assert await node.propose(3) == 3
@@ -98,7 +101,7 @@ async def test_submit_calls_back_with_the_result_or_the_error() -> None:
         for command in (3, 10, 5):
             node.host.submit(command, answers.append)
         assert answers[0] == 3
-        assert [type(answer) for answer in answers[1:]] == [CommandFailed, OutcomeUnknown]
+        assert [type(answer) for answer in answers[1:]] == [CommandFailed, ResultLost]
     answers.clear()
     async with member() as waiting:
         waiting.host.submit(KeyValue.put("k", "1"), answers.append)

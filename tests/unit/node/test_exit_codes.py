@@ -10,6 +10,7 @@ from wraft.node._errors import ExitCode, exit_code_of
     "error, code",
     [
         (errors.OutcomeUnknown(""), ExitCode.OUTCOME_UNKNOWN),
+        (errors.ResultLost(""), ExitCode.RESULT_LOST),
         (errors.StorageFailed(""), ExitCode.OUTCOME_UNKNOWN),
         (errors.StateFailed(""), ExitCode.FAILED),
         (errors.NoLeader(""), ExitCode.NO_LEADER),
@@ -38,5 +39,6 @@ def test_the_numbers_never_change() -> None:
         "LOCK_LOST": 9,
         "DEGRADED": 10,
         "PERMISSION_DENIED": 11,
+        "RESULT_LOST": 12,
         "LOCK_HELD": 20,
     }

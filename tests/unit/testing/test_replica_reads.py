@@ -1,6 +1,5 @@
-"""`Replica.read` checks that a query changes nothing, within a budget."""
+"""`Replica.read` checks that a query changes nothing."""
 
-from math import inf
 from operator import methodcaller
 
 import pytest
@@ -28,29 +27,18 @@ class Pile(Struct):
         return int(pop(self.cards) if take else self.cards[-1])
 
 
-@pytest.mark.parametrize("seconds, expected", [(0, 7), (inf, 100)])
-def test_checks_become_rare_after_the_budget(
-    seconds: float, expected: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    pile, checks = Replica(Pile(), check_seconds=seconds), list[None]()
+def test_a_query_that_evidently_only_reads_is_not_checked(monkeypatch: pytest.MonkeyPatch) -> None:
+    pile, checks = Replica(Pile([1])), list[None]()
     monkeypatch.setattr(pile, "check_unchanged", lambda: checks.append(None))
-    for _ in range(100):
-        pile.read(Pile.count())
-    assert len(checks) == expected
+    assert (pile.read(Pile.count()), checks) == (1, [])
+    assert (pile.read(Pile.peek(False)), checks) == (1, [None])
 
 
-def test_the_first_run_of_a_query_is_always_checked() -> None:
+@pytest.mark.parametrize("harmless_calls", range(4))
+def test_a_change_is_found_in_whichever_call_makes_it(harmless_calls: int) -> None:
     pile = Replica(Pile([1]), check_seconds=0)
-    for _ in range(10):
-        pile.read(Pile.count())
+    for _ in range(harmless_calls):
+        pile.read(Pile.peek(False))
     with pytest.raises(NondeterminismError, match="outside a command"):
         pile.read(Pile.peek(True))
-
-
-def test_a_change_by_an_unchecked_query_is_found_later_and_undone() -> None:
-    pile = Replica(Pile([1]), check_seconds=0)
-    for take in False, False, True:
-        pile.read(Pile.peek(take))
-    with pytest.raises(NondeterminismError, match="outside a command"):
-        pile.check_unchanged()
     assert pile.state.cards == [1]

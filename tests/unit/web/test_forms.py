@@ -200,3 +200,12 @@ def test_a_time_field_gets_only_what_a_browser_accepts() -> None:
 def test_dates_and_enums_are_shown_as_children() -> None:
     page = h.p(date(2026, 1, 2), " ", time(9, 30), " ", Size.SMALL, " ", Colour.RED)
     assert window_of(lambda *_: page).text == "2026-01-02 09:30:00 s red"
+
+
+@pytest.mark.parametrize("header", ["", "from __future__ import annotations"])
+def test_a_type_that_only_type_checkers_import_affects_only_its_own_field(header: str) -> None:
+    source = "def order(pairs: int, room: Room | None = None, price: Decimal = 0) -> Room: ..."
+    exec(compile(f"{header}\n{source}", "", "exec", dont_inherit=True), module := {})
+    assert typed_fields(module["order"], {"pairs": "21"}) == {"pairs": 21}
+    with pytest.raises(TypeError, match=r"field price .* not under TYPE_CHECKING"):
+        typed_fields(module["order"], {"price": "21"})

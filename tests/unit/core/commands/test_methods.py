@@ -150,7 +150,7 @@ HEAD = "@command\n def go(self, context: Context"
         (f"{HEAD}, *cards: int) -> None: ...", r"cannot take \*cards"),
         (f"{HEAD}, card: Nowhere) -> None: ...", "'Nowhere' is not defined"),
         (f"{HEAD}, card: Plain) -> None: ...", "parameter card .* uses Plain, .*: make Plain"),
-        (f"{HEAD}) -> NewerNotes | Notes: ...", "the result of .* cannot be stored or sent"),
+        (f"{HEAD}) -> NewerNotes | Notes: ...", "the result of .* cannot be told apart"),
         ("rows: list[int] = field(default_factory=list)", "rows of Wrong .* use msgspec.field"),
         ("id: str = NEW_ID", "only for a command's parameter"),
         (f"go: int = 0\n {HEAD}) -> None: ...", "Wrong.go is a field and a command"),

@@ -10,8 +10,8 @@ __all__ = ["author"]
 SHOP = """
 from datetime import date
 from decimal import Decimal
-from typing import Annotated, Any, Literal, NamedTuple
-from msgspec import Meta, Struct
+from typing import Any, Literal, NamedTuple
+from msgspec import Struct
 from wraft.core import command, query
 
 class Point(NamedTuple):
@@ -24,12 +24,17 @@ class Size(Struct, omit_defaults=True):
 class Other(Struct, omit_defaults=True):
     cm: int = 6
 
-class Tags(Struct):
-    code: Annotated[str, Meta(pattern="^x-y$")]
+class Coded(Struct, frozen=True):
+    code: str
+
+    def __post_init__(self):
+        if self.code != "x-y":
+            raise ValueError("no value can be made up")
+
+class Tags(Coded):
     names: list[str]
 
-class TagSet(Struct):
-    code: Annotated[str, Meta(pattern="^x-y$")]
+class TagSet(Coded):
     names: set[str]
 
 class Shop(Struct):
@@ -97,7 +102,6 @@ def test_an_int_parameter_may_also_accept_floats(author: Author) -> None:
         ("list[int]", "tuple[int, ...]"),
         ("set[Point]", "frozenset[Point]"),
         ("dict[str, set[Decimal]]", "dict[str, frozenset[Decimal] | None]"),
-        ("Annotated[list[int], Meta(max_length=1)]", "set[int]"),
         ("list[Size]", "tuple[Size, ...]"),
     ],
 )

@@ -75,4 +75,4 @@ def test_following_the_advice_is_accepted():
     warnings = []
     check_migration([Loaded(1, old()), Loaded(2, new())], Loaded(3, Shop()), warnings.append)
     [warning] = warnings  # Release 2 has already taken the old number for CANCELLED.
-    assert "CANCELLED: 2> if it has passed through release 2" in warning
+    assert "Shop.value is 4, but 2 if it has passed through release 2" in warning

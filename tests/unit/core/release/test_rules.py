@@ -1,5 +1,6 @@
 """The checks of a State's source refuse evident mistakes, and accept correct code."""
 
+import re
 from collections.abc import Iterator
 from importlib import import_module, invalidate_caches
 from itertools import count
@@ -43,7 +44,7 @@ class Project:
         package.mkdir()
         state = dedent(top) + STATE.format(body=body)
         for name, text in {"__init__": "", "state": state, **modules}.items():
-            (package / f"{name}.py").write_text(text)
+            (package / f"{name}.py").write_text(text.replace("PACKAGE", package.name))
         invalidate_caches()
         return import_module(f"{package.name}.state").Shop
 
@@ -168,8 +169,42 @@ def test_a_clock_is_refused_however_it_is_imported(project, top, body, name):
 
 
 @pytest.mark.parametrize(
+    "top, body, name",
+    [
+        ("import time\nt = time", "t.time()", "the module time"),
+        ("import time", "t = time; t.time()", "the module time"),
+        ("import time", "getattr(time, 'ti' + 'me')()", "the module time"),
+        ("import random\nTOOLS = [random]", "TOOLS[0].gauss()", "the module random"),
+        ("import time", "time.mktime(time.gmtime(0))", "time.mktime"),
+        ("import time", "time.localtime(0)", "time.localtime"),
+        ("import time", "time.timezone", "time.timezone"),
+        ("import time", "read = time.gmtime; read()", "time.gmtime"),
+        ("from time import *", "tzname", "time.tzname"),
+        ("import uuid", "uuid.getnode()", "uuid.getnode"),
+        ("import random", "random.seed(1)", "random.seed"),
+        ("import datetime\nD = datetime.datetime", "D.now()", ".now()"),
+        ("from datetime import date", "type(date.min).today()", ".today()"),
+        ("from datetime import datetime", "datetime(2020, 1, 1).astimezone()", ".astimezone()"),
+        ("import time\nSTART = time.time_ns()", "START", "time.time_ns"),
+        ("import uuid\nclass Code:\n    text = uuid.uuid4().hex", "Code.text", "uuid.uuid4"),
+    ],
+)
+def test_whatever_may_reach_a_clock_is_refused_in_new_code(project, top, body, name):
+    shop, error = project.shop(top, body), rf"1 problem:\n.*\.py:\d+: Shop uses {re.escape(name)}"
+    with pytest.raises(InvalidState, match=error):
+        Node(shop())
+    with pytest.raises(ReleaseError, match=error):
+        check_releasable(shop)
+
+
+@pytest.mark.parametrize(
     "top, body",
     [
+        ("import time", "time.strftime('%Y', time.gmtime(5)); time.strptime('1', '%d')"),
+        ("import uuid", "uuid.uuid5(uuid.NAMESPACE_DNS, 'a'), uuid.UUID(int=1)"),
+        ("from datetime import UTC, datetime", "datetime.fromtimestamp(1, UTC).astimezone(UTC)"),
+        ("class Day:\n    def today(self): ...", "Day().today()"),
+        ("from time import *", "len(self.rows)"),
         ("from time import *", "time = 5; gmtime(time)"),
         ("from time import *\ndef time(): return 5", "time()"),
         ("from time import *\nTIMES = [time for time in (1, 2)]", "TIMES"),

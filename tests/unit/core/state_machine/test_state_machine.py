@@ -22,7 +22,7 @@ from wraft.core._wire.messages import APPLIED, FAILED
 from wraft.core.errors import (
     CommandFailed,
     InvalidState,
-    OutcomeUnknown,
+    ResultLost,
     StateFailed,
     UnsupportedVersion,
 )
@@ -127,7 +127,7 @@ def test_a_result_that_cannot_be_encoded_is_lost_but_no_failure(result: object, 
 
     machine = StateMachine(Wrong())
     (outcome,) = machine.apply(entry(machine, 1))[2]
-    with pytest.raises(OutcomeUnknown, match=f"applied, but its result cannot be encoded: {error}"):
+    with pytest.raises(ResultLost, match=f"applied, but its result cannot be encoded: {error}"):
         machine.codec.decode_outcome(outcome)
 
 
@@ -146,7 +146,7 @@ def test_a_result_that_is_too_large_is_lost_but_no_failure() -> None:
         entry(machine, Fill(MAX_RESULT_BYTES - 5), Fill(MAX_RESULT_BYTES - 4))
     )[2]
     assert (fits.status, len(fits.data)) == (APPLIED, MAX_RESULT_BYTES)
-    with pytest.raises(OutcomeUnknown, match=r"^applied, but its result has 262145 bytes"):
+    with pytest.raises(ResultLost, match=r"^applied, but its result has 262145 bytes"):
         machine.codec.decode_outcome(over)
 
 
@@ -216,7 +216,7 @@ def test_failed_outcomes_raise_when_they_are_decoded() -> None:
     assert machine.codec.decode_outcome(Outcome(APPLIED, b"\xda\x02\x00" + b"x" * 512)) == "x" * 512
     with pytest.raises(CommandFailed, match=r"^ValueError: no \\xff$"):
         machine.codec.decode_outcome(Outcome(FAILED, b"ValueError: no \xff"))
-    with pytest.raises(OutcomeUnknown, match="nested over 500 levels"):
+    with pytest.raises(ResultLost, match="nested over 500 levels"):
         machine.codec.decode_outcome(Outcome(APPLIED, DEEP))
 
 
@@ -236,7 +236,7 @@ class Ambiguous(Struct):
 
 
 def test_the_types_of_apply_must_be_decodable() -> None:
-    with pytest.raises(InvalidState, match=r"Ambiguous\.apply has a type that cannot be stored"):
+    with pytest.raises(InvalidState, match=r"Ambiguous\.apply is a union of classes"):
         StateMachine(Ambiguous())
 
 

@@ -139,7 +139,7 @@ async def test_a_result_that_json_cannot_represent_does_not_look_like_a_failed_c
     async with make_member(state) as member:
         failed = await failure(member, propose(5))
         assert state.applied == 5
-        assert failed.code == ExitCode.OUTCOME_UNKNOWN
+        assert failed.code == ExitCode.RESULT_LOST
         assert "the command was applied, but its result cannot be converted" in str(failed)
         failed = await failure(member, GetState(10))
         assert "a state of NotJson cannot be converted to JSON" in str(failed)

@@ -17,6 +17,7 @@ from anyio import run_process, to_thread
 from tests.headless.processes import Result, wraft
 from tests.unit.core.releases import builds_in
 from wraft.core import Config, Node, Refused
+from wraft.core._release.authoring import compatibility
 from wraft.core.errors import InvalidState, StateFailed
 from wraft.node import Client, ClientRejected, Member
 from wraft.node._data_directory import BackupFile
@@ -186,9 +187,10 @@ async def test_releasing_in_an_incomplete_folder_is_refused(
 
 @pytest.mark.parametrize("restores", [False, True])
 async def test_code_that_ran_without_its_folder_keeps_its_number(
-    project: Project, restores: bool
+    project: Project, restores: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Release 2 began to count cents, but only release 3 converts the euros of release 1."""
+    monkeypatch.setattr(compatibility, "differing_routes", lambda *_: ())  # Such releases exist.
     project.release(EUROS, with_field(EUROS))
     async with project.packaged(with_releases=0):
         assert await project.pay(1999) == 1999

@@ -22,7 +22,6 @@ from tests.unit.node.service.serving import serve, slow_down
 from tests.waiting import eventually
 from wraft.core import Context, QueryFailed, command, query
 from wraft.core._commands import codec
-from wraft.core.host import Host
 from wraft.core.memory import MemoryNetwork
 from wraft.node import Rights
 from wraft.node._member.requests import RunQuery
@@ -176,18 +175,6 @@ async def test_the_watches_of_a_token_do_not_delay_others_long_after_it_is_gone(
     other.ask("watch", "first", count=0)
     await asyncio.sleep(30)
     assert other.received
-
-
-@pytest.mark.parametrize("how", ["query", "request"])
-async def test_few_queries_pay_for_a_comparison_of_the_whole_state(
-    server: Any, how: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(Host, "undo_changes", compare := Mock(return_value=False))
-    reader = Reader(server)
-    for _ in range(32):
-        reader.ask(how, "first", count=0)
-    await eventually(lambda: len(reader.received) == 32)
-    assert compare.call_count == 6
 
 
 @pytest.mark.real_clock

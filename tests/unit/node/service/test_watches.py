@@ -88,7 +88,10 @@ class Watchers:
 async def watchers() -> AsyncIterator[Watchers]:
     SLOW_RUNS.clear()
     async with member(Board()) as node:
-        yield (watchers := Watchers(node))
+        watchers = Watchers(node)
+        # `slow` stands for a read-only query, although it counts its runs.
+        watchers.queries.is_guarded = lambda name: name == "take"
+        yield watchers
         await watchers.stop()
 
 
@@ -103,7 +106,7 @@ async def test_identical_watches_share_one_evaluation_and_digest(
 ) -> None:
     results = [watchers.add(Board.get("a"), f"token {number % 4}") for number in range(200)]
     await asyncio.sleep(1)
-    answer = spy(monkeypatch, watchers.queries, "answer")
+    answer = spy(monkeypatch, watchers.queries, "evaluate")
     digest = spy(monkeypatch, watches, "digest_of")
     await watchers.put("a", value, 0.0001)
     assert results == [[value]] * 200

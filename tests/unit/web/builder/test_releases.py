@@ -257,14 +257,16 @@ def test_a_release_of_the_given_site_survives_a_discard(project: Project) -> Non
         ({"items": "things", "# more": migrate(RENAME, "True")}, "already up to date"),
         ({"# more": migrate(EACH_ITEM + 'item["title"] *= 2', "version < 3")}, "up to date"),
         ({"# more": migrate("import time; time.time()")}, "state.py:18: Shop uses time.time"),
-        ({"# more": migrate("import time; t = time; t.time()")}, "state.py:18 reads the clock"),
-        ({"# more": migrate("import uuid; u = uuid; u.uuid4()")}, "uses random numbers"),
+        ({"# more": migrate("import time; t = time; t.time()")}, "uses the module time"),
+        ({"# more": migrate("import os; o = os; o.times()")}, "state.py:18 reads the clock"),
+        ({"# more": migrate("import os; o = os; o.urandom(1)")}, "uses random numbers"),
         ({"# more": migrate(EACH_ITEM + 'item["title"] = "".join({"a", "b"})')}, "order of a set"),
         ({"float |": "int |"}, "Expected `int | null`, got `float`"),
         ({"float | None = None": "float = 0.0"}, "got `None`"),
         ({', "L"': ""}, "Invalid enum value 'L'"),
         ({"title: str": "title: date"}, "raise ValueError for them"),
         ({"Shop": "Store"}, 'app_name: ClassVar[str] = "Shop"'),
+        ({"-> None": "-> int"}, "cannot read the new result of `sell`"),
         ({"def sell": "def buy"}, "Invalid value 'sell'"),
         ({"count": "number"}, "unknown field `count`"),
         ({"item: int": "item: int, to: str"}, "missing required field `to`"),
@@ -319,7 +321,6 @@ def test_a_safe_change_needs_nothing_else(project: Project, changes: dict[str, s
     "changes, warning",
     [
         ({"def sell": "def buy", "# more": convert("return None")}, "drops commands such as"),
-        ({"-> None": "-> int"}, "cannot read the result of `sell`"),
         ({"# more": migrate(EACH_ITEM + 'int(item["title"])')}, "rejects made-up values"),
     ],
 )
@@ -372,7 +373,8 @@ def test_old_clients_cannot_lose_a_field_without_noticing(
 
 def test_the_fields_are_checked_also_where_no_valid_value_can_be_made_up(tmp_path: Path) -> None:
     project = Project(tmp_path / "store")
-    project.edit({"title: str": 'title: Annotated[str, Meta(pattern="^x-y$")]'})
+    rejects = "\n    def __post_init__(self): raise ValueError\n\nclass Shop"
+    project.edit({"Item(Struct)": "Item(Struct, frozen=True)", "\n\nclass Shop": rejects})
     project.run()
     project.edit({"tea": "milk"})
     assert project.run().startswith("made release 2")

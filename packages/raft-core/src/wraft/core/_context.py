@@ -1,6 +1,7 @@
 """The deterministic environment of a command: its sender, time, random numbers and timers."""
 
 from collections.abc import Callable, MutableSequence, Sequence
+from datetime import datetime, timedelta
 from math import isfinite
 from random import Random
 from typing import Any, Final, ParamSpec, TypeVar
@@ -153,7 +154,12 @@ class Context:
         return self._random
 
     def call_at(
-        self, when: float, command: Callable[P, object], /, *args: P.args, **kwargs: P.kwargs
+        self,
+        when: float | datetime,
+        command: Callable[P, object],
+        /,
+        *args: P.args,
+        **kwargs: P.kwargs,
     ) -> int:
         """Apply `command(*args, **kwargs)` once, at the time `when`, with the sender "".
 
@@ -164,16 +170,29 @@ class Context:
 
         Returns a non-zero timer id for `cancel`.
 
-        :param when: seconds since 1970
+        :param when: seconds since 1970, or a `datetime` with a time zone
         :param command: a `@command` of the State's class, or a type that `apply` accepts
-        :raises ValueError: `when` is not finite, or is so small that it must be a duration
+        :raises ValueError: `when` has no time zone, is not finite, or is so small that it must be a
+            duration
         """
+        if isinstance(when, datetime):
+            if when.utcoffset() is None:
+                raise ValueError(
+                    f"when is {when}, which members in different time zones would read "
+                    "differently: give it a zone, as with .replace(tzinfo=UTC)"
+                )
+            when = when.timestamp()
         if not isfinite(when) or (when < 1e8 and self.now > 1e9):  # 1973 and 2001
             raise ValueError(f"when is {when}, but must be seconds since 1970: context.now + delay")
         return self._set_timer(when, command, args, kwargs, is_duration=False)
 
     def call_later(
-        self, seconds: float, command: Callable[P, object], /, *args: P.args, **kwargs: P.kwargs
+        self,
+        seconds: float | timedelta,
+        command: Callable[P, object],
+        /,
+        *args: P.args,
+        **kwargs: P.kwargs,
     ) -> int:
         """Like `call_at`, but wait for at least `seconds`, whatever the wall clocks do.
 
@@ -183,6 +202,8 @@ class Context:
 
         :raises ValueError: `seconds` is negative or not finite
         """
+        if isinstance(seconds, timedelta):
+            seconds = seconds.total_seconds()
         if not isfinite(seconds) or seconds < 0:
             raise ValueError(f"seconds is {seconds}, but must be 0 or more, and finite")
         return self._set_timer(seconds, command, args, kwargs, is_duration=True)

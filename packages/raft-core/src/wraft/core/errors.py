@@ -11,9 +11,11 @@ RaftError
 |   |-- Overloaded             too many requests are pending; nothing was done
 |   |-- NoLeader               no leader was found in time; nothing was done
 |   `-- OutcomeUnknown         the command may or may not be applied
+|-- ResultLost                 the command was applied, but its result is missing; do not repeat it
 |-- OperationRefused           an administrative request was rejected
 |-- CommandFailed              State.apply raised an exception for this command
 |   |-- Refused                the State refused the command, which is a normal outcome
+|   |-- UnstorableValue        in a draft or a test; also a NondeterminismError
 |   `-- QuotaExceeded          the state is full, and this command would make it larger
 |-- QueryFailed                a member could not answer a client's query
 |-- StateFailed                this member cannot apply an entry, so it answers no reads
@@ -112,6 +114,22 @@ class Refused(CommandFailed):
     """
 
 
+class UnstorableValue(CommandFailed, NondeterminismError):
+    """A command has left a value that breaks its annotation, or one object in two places.
+
+    Only a draft and the test tools raise this, because they check the State after each command.
+    A real cluster acknowledges the command and keeps the value, and can then take no snapshot.
+    """
+
+    @classmethod
+    def because(cls, reason: str) -> UnstorableValue:
+        """Return the error with the same warning, wherever the value was found."""
+        return cls(
+            f"{reason}. Only drafts and tests notice this immediately: a real cluster would have "
+            "kept the value, so correct the command"
+        )
+
+
 class QuotaExceeded(CommandFailed):
     """The state has reached its quota, so no member has applied this command.
 
@@ -121,7 +139,10 @@ class QuotaExceeded(CommandFailed):
 
 
 class QueryFailed(RaftError):
-    """A client's query raised an exception, took too long, or has a result that cannot be sent."""
+    """A query modifies the State, or a member could not answer a client's query.
+
+    The latter raised an exception, took too long, or has a result that cannot be sent.
+    """
 
 
 class OperationRefused(RaftError):
@@ -159,9 +180,15 @@ class NoLeader(Unavailable):
 class OutcomeUnknown(Unavailable):
     """The command may have been applied, may be applied later, or may never be applied.
 
-    The call timed out, the member stopped, or the client's session expired. If the message begins
-    with "applied, but", the command was applied, but its result was too large or did not match the
-    return annotation of `apply`.
+    The call timed out, the member stopped, or the client's session expired.
+    """
+
+
+class ResultLost(RaftError):
+    """The command was applied, but its result is missing. Repeating it would apply it again.
+
+    The result was too large, did not match its annotation, or has another type in this program
+    than in the cluster's release.
     """
 
 

@@ -6,7 +6,7 @@
 import logging
 from collections.abc import Callable
 from operator import call
-from typing import Any, Final, Generic, Protocol, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Final, Generic, Protocol, TypeVar, overload
 
 from wraft.core._checks import check_flag, check_node_id, check_type, checked_timeout
 from wraft.core._commands import Call, Outcome
@@ -21,6 +21,9 @@ from wraft.core._state_machine import Contents, Timeline, Timer
 from wraft.core._types import CLOSED, MAX_METADATA_BYTES, MAX_NAME
 from wraft.core.errors import RaftError, StateFailed
 from wraft.core.interfaces import Command_contra, HasApplyState, Result_co, S_co
+
+if TYPE_CHECKING:
+    from wraft.core._local_state.query_guard import QueryGuard
 
 __all__ = [
     "CLOSED",
@@ -191,8 +194,8 @@ class Host(Generic[S_co]):
         halted, for example because its journal is full. They then wait for the next start.
 
         :param done: called once, possibly before this returns: with the result when this member has
-            applied the command, or with `CommandFailed` or
-            `OutcomeUnknown`. Not called if the member stops first. Its exceptions are logged
+            applied the command, or with `CommandFailed`, `ResultLost` or `OutcomeUnknown`.
+            Not called if the member stops first. Its exceptions are logged
         :param sender: `Context.sender`, instead of this member's id; stored with the command
         :param is_owner: `Context.is_owner`; stored with the command
         :raises Overloaded, TooLarge, Stopped, InvalidConfig: see `Node.propose`
@@ -279,6 +282,11 @@ class Host(Generic[S_co]):
         :param call_slow: calls the function that gets the state, if that may have to migrate it
         """
         return self._replica.query(query, call_slow)
+
+    @property
+    def query_guard(self) -> QueryGuard:
+        """Runs each `@query` that is not evidently read-only, and checks what it has done."""
+        return self._replica.query_guard
 
     @property
     def active_state(self) -> Any:

@@ -21,6 +21,7 @@ from wraft.core._commands.defaults import changed_defaults, with_defaults
 from wraft.core._commands.methods import Guess, Method, NotOptimistic, commands_of, queries_of
 from wraft.core._commands.outcomes import Outcome, command_failure, encode_failure
 from wraft.core._concurrency.callbacks import finish, resolve
+from wraft.core._concurrency.pace import Pace
 from wraft.core._concurrency.threads import Latch, NodeThread, active_gevent, running_loop
 from wraft.core._config import DEFAULT_QUOTA
 from wraft.core._files.sources import RELEASES
@@ -38,11 +39,13 @@ from wraft.core._types import (
     format_bytes,
     term_text,
 )
-from wraft.core._values.annotations import HasFields, is_array
+from wraft.core._values.annotations import checked_type, is_array, members_of
 from wraft.core._values.coercions import ValueChanged
 from wraft.core._values.copying import copy_of
 from wraft.core._values.cycles import require_acyclic
+from wraft.core._values.hints import field_hints, parameter_hints
 from wraft.core._values.isolation import isolated
+from wraft.core._values.kinds import ARRAYS, MAPPINGS, HasFields, MappingType, Shape, classes_of
 from wraft.core._values.non_finite import may_have_non_finite, to_json
 from wraft.core._values.schema import CommandDecoder, SchemaMismatch, StateDecoder
 from wraft.core._values.serializer import serializer_of

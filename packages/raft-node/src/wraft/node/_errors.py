@@ -86,12 +86,15 @@ class ExitCode(IntEnum):
     """`status`: writes succeed, but a voter is missing or lagging."""
     PERMISSION_DENIED = 11
     """The token lacks a right. Nothing was read or changed."""
+    RESULT_LOST = 12
+    """The command was applied, but its result cannot be shown. Do not repeat it."""
     LOCK_HELD = 20
     """Another program holds the lock, so the command was not run."""
 
 
 _OF_ERRORS = (
     (errors.OutcomeUnknown, ExitCode.OUTCOME_UNKNOWN),
+    (errors.ResultLost, ExitCode.RESULT_LOST),
     (errors.StorageFailed, ExitCode.OUTCOME_UNKNOWN),
     (errors.NoLeader, ExitCode.NO_LEADER),
     (errors.Removed, ExitCode.REMOVED),

@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+import logging
 import signal
+import warnings
 from collections.abc import AsyncIterator, Awaitable, Callable, Generator
 from contextlib import ExitStack
 from functools import partial, wraps
@@ -78,6 +80,28 @@ class Clusters:
 
 
 _CLUSTERS = pytest.StashKey[Clusters]()
+
+
+class _InSummary(logging.Handler):
+    """Lists records among pytest's warnings. A real warning would fail tests under `-W error`."""
+
+    def __init__(self, config: pytest.Config) -> None:
+        super().__init__()
+        self._hook = config.hook.pytest_warning_recorded
+
+    def emit(self, record: logging.LogRecord) -> None:
+        place, _, text = record.getMessage().partition(": the ")
+        file, _, line = place.rpartition(":")
+        warning = warnings.WarningMessage(UserWarning(f"the {text}"), UserWarning, file, int(line))
+        arguments = {"warning_message": warning, "when": "runtest", "nodeid": "", "location": None}
+        self._hook.call_historic(kwargs=arguments)
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """Show which queries are not evidently read-only. pytest hides the log of a passing test."""
+    logger, handler = logging.getLogger("wraft.core.queries"), _InSummary(config)
+    logger.addHandler(handler)
+    config.add_cleanup(partial(logger.removeHandler, handler))
 
 
 @pytest.hookimpl(wrapper=True, optionalhook=True)

@@ -88,7 +88,7 @@ class LocalCluster(Generic[S_co]):
         member can write alone. `partition` does not affect them. Requires the `keeper` extra
     :param checked: check the State for nondeterminism (`wraft.core.StateChecks`). The
         first violation stops all members, and both pending calls and the end of the block raise
-        `NondeterminismError`
+        `NondeterminismError`, or its subclass `UnstorableValue`
     :raises TypeError: `state` is an instance instead of a class or function
     :raises InvalidConfig: `size` is even or less than 1, `timeout` is not positive, or `transport`
         is unknown

@@ -1,8 +1,6 @@
 """A single replica of a State, without a cluster, an event loop or a real clock."""
 
-from collections import Counter
 from functools import partial
-from time import process_time
 from typing import Any, Generic, TypeVar, cast, overload
 
 from wraft.core import Call, StateChecks
@@ -10,6 +8,7 @@ from wraft.core._commands.methods import QueryOf
 from wraft.core._driver.countdowns import Countdowns
 from wraft.core._driver.proposals import require_proposable
 from wraft.core._protection.determinism.muting import muted
+from wraft.core._release.read_only.search import doubt_about
 from wraft.core._release.rules import check_state
 from wraft.core._state_machine.observers import Observers
 from wraft.core._state_machine.sessions import (
@@ -41,8 +40,7 @@ class Replica(Generic[S_co]):
     :param now: the initial time, in seconds since 1970. Only `advance` changes it
     :param seed: seeds `Context.random`
     :param check_seconds: the CPU time to spend on determinism checks before checking only some
-        commands (`wraft.core.StateChecks`), or None to disable the checks. Queries have a separate
-        budget of the same size
+        commands (`wraft.core.StateChecks`), or None to disable the checks
     :raises InvalidState: a real member could not use this class. The message lists all problems
     """
 
@@ -74,8 +72,6 @@ class Replica(Generic[S_co]):
         self.machine.timeline.cluster = str(seed)
         self.machine.timeline.now = now
         self._next = 1
-        self._query_seconds = check_seconds or 0.0
-        self._unbudgeted_queries = Counter[type]()
         self._countdowns = Countdowns(limit=MAX_TIMERS)
 
     @property
@@ -103,6 +99,7 @@ class Replica(Generic[S_co]):
 
         :raises Refused: the command refused
         :raises CommandFailed: the command or a timer raised another exception, which is the cause
+        :raises UnstorableValue: the state cannot be stored after this command
         :raises NondeterminismError: members would diverge after this command, or already have
         :raises TypeError: the state does not accept this command
         :raises TooLarge: the command exceeds the size limit
@@ -133,29 +130,18 @@ class Replica(Generic[S_co]):
 
         :raises TypeError: it is not a query of this state, or an argument would change on the way
         :raises QueryFailed: its result would change on the way
-        :raises NondeterminismError: it has changed the state. Once `check_seconds` are spent, this
-            may be raised only by a later call, at the latest by `check_unchanged`
+        :raises NondeterminismError: it has changed the state
         """
         codec = self.machine.codec
         received = codec.encode_query(query)[0]
         result = codec.run(received, self.state)
-        self._check_after_query(type(received))
+        if doubt_about(type(self.machine.state), type(received).__name__):
+            self.check_unchanged()
         try:
             data = codec.encode_result(received, result)
         except ValueChanged as error:
             raise QueryFailed(f"the result of {type(received).__name__} {error}") from None
         return cast("R", codec.run(received.__command__.decode_result, data))
-
-    def _check_after_query(self, kind: type) -> None:
-        """A check encodes the whole State, so after the budget each query gets ever fewer."""
-        if self._query_seconds <= 0:
-            self._unbudgeted_queries[kind] = runs = self._unbudgeted_queries[kind] + 1
-            is_power_of_two = runs.bit_count() == 1
-            if not is_power_of_two:
-                return
-        started = process_time()
-        self.check_unchanged()
-        self._query_seconds -= process_time() - started
 
     def advance(self, seconds: float) -> None:
         """Advance the clock. Each timer fires exactly on time, as if the cluster were always up.

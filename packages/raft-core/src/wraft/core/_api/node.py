@@ -34,6 +34,7 @@ from wraft.core._checks import (
 from wraft.core._commands import (
     Call,
     Outcome,
+    Query,
     QueryOf,
     as_query,
 )
@@ -406,6 +407,7 @@ class Node(Generic[S_co]):
             release that the command needs; the command is not applied
         :raises OutcomeUnknown: the call timed out, this member stopped, or no member can apply the
             log; the command may have been applied, or may be applied later
+        :raises ResultLost: the command was applied, so do not repeat it, but its result is missing
         :raises Refused: the State refused the command and is unchanged
         :raises CommandFailed: the command raised an exception, on every member
         :raises Overloaded: too many requests are pending; nothing was proposed
@@ -512,6 +514,7 @@ class Node(Generic[S_co]):
         :param timeout: in seconds; the default is `Config.propose_timeout`
         :raises NoLeader: no leader confirmed the read in time
         :raises Overloaded: too many reads are pending
+        :raises QueryFailed: the `@query` modifies the State. Its change is undone
         :raises StateFailed: this member's state is stale because it cannot apply an entry, or
             differs from the cluster's (`Status.comparison`)
         :raises StorageFailed, Stopped: this member is not running, or stopped during the read
@@ -522,6 +525,8 @@ class Node(Generic[S_co]):
             raise InvalidConfig(f"query is {query!r:.200}, but must be a @query or a function")
         results: list[Any] = []
         errors: list[Exception] = []
+        name = type(query).__name__
+        is_guarded = isinstance(query, Query) and self._replica.query_guard.is_needed_for(name)
 
         def evaluate() -> object:
             if query is None:  # `Admin.confirm_leader` needs no state, and so no migration.
@@ -533,7 +538,7 @@ class Node(Generic[S_co]):
                 return  # It was cancelled.
             if error is not None:
                 errors.append(self._started().requests.explain(error))
-            else:
+            elif not is_guarded:
                 try:
                     results.append(self._machine.codec.run(evaluate))
                 except Exception as failure:  # noqa: BLE001 - the user's code
@@ -541,6 +546,7 @@ class Node(Generic[S_co]):
             answered.set_result(None)
 
         seconds = self.config.propose_timeout if timeout is None else checked_timeout(timeout)
+        deadline = self._clock() + seconds if is_guarded else 0.0
         read = self._started().read(seconds, done)
         try:
             await answered
@@ -549,6 +555,9 @@ class Node(Generic[S_co]):
             raise
         if errors:
             raise errors[0]
+        if is_guarded:
+            work = partial(self._machine.codec.run, evaluate)
+            return await self._replica.query_guard.run(name, work, "", deadline - self._clock())
         return results[0]
 
     # --- state and status ----------------------------------------------------------------------

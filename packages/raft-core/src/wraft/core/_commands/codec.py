@@ -44,7 +44,7 @@ from wraft.core._values.schema import CommandDecoder, SchemaMismatch
 from wraft.core._values.unstorable import unencodable_field
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core._wire.messages import FAILED
-from wraft.core.errors import InvalidConfig, OutcomeUnknown, RaftError
+from wraft.core.errors import InvalidConfig, RaftError, ResultLost
 from wraft.core.interfaces import State
 
 _encode: Final = msgspec.msgpack.Encoder().encode
@@ -205,14 +205,14 @@ class Codec:
         """Return the result of a command. Each `@command` has its own result type.
 
         :raises CommandFailed: the command raised an exception
-        :raises OutcomeUnknown: it succeeded, but its result is lost or violates its annotation
+        :raises ResultLost: it succeeded, but its result is lost or violates its annotation
         """
         if outcome.status == FAILED:
             raise command_failure(outcome.data)
         try:
             return self.run(getattr(command, "__command__", self).decode_result, outcome.data)
         except msgspec.DecodeError as error:
-            raise OutcomeUnknown(
+            raise ResultLost(
                 f"the command was applied, but its result does not match its annotation: {error}"
             ) from error
 

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import decimal
 import inspect
+from annotationlib import Format
 from collections.abc import Awaitable, Callable, Iterator
-from contextlib import suppress
 from copy import copy
 from functools import cached_property, partial, update_wrapper
 from operator import attrgetter
@@ -32,20 +32,21 @@ from typing import (
     cast,
     get_args,
     get_origin,
-    get_type_hints,
     overload,
 )
+from uuid import UUID, uuid7
 
 import msgspec
 from msgspec.structs import asdict
 
-from wraft.core._commands.problems import Problem, classes_in, invalid_state, type_problems
+from wraft.core._commands.problems import Problem, invalid_state, type_problems
 from wraft.core._context import Context
 from wraft.core._files.sources import remember_sources
 from wraft.core._values.annotations import IMPORT_ADVICE, is_pydantic
 from wraft.core._values.coercions import is_exact_number
 from wraft.core._values.copying import copy_of
 from wraft.core._values.equality import find_difference
+from wraft.core._values.hints import alternatives_of, classes_in, parameter_hints
 from wraft.core._values.structure import SIMPLE, is_hashable
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core.errors import InvalidConfig, InvalidState, Refused
@@ -58,15 +59,9 @@ R_co = TypeVar("R_co", covariant=True)
 F = TypeVar("F", bound=Callable[..., Any])
 F_co = TypeVar("F_co", covariant=True)
 
-_FORWARD_REFERENCES: dict[str, Any] = (
-    {"annotation_format": 3}
-    if "annotation_format" in inspect.signature(inspect.signature).parameters
-    else {}
-)
-"""`annotationlib.Format.FORWARDREF`: an annotation may name a class that is not defined yet."""
-
-NEW_ID: Final = cast("str", type("NEW_ID", (), {})())
-"""The default of a parameter that gets a unique id each time its command is created."""
+NEW_ID: Final[Any] = type("NEW_ID", (), {})()
+"""The default of a parameter that gets a unique id each time its command is created: 16 hexadecimal
+digits for a `str`, or a `UUID` of version 7."""
 
 
 UNBOUND: Final[set[tuple[str, str]]] = set()
@@ -176,7 +171,8 @@ class Method:
         self._is_generic = False
         self._type_arguments: dict[object, object] = {}
         self._specialized: dict[type, Any] = {}
-        signature = inspect.signature(function, **_FORWARD_REFERENCES)
+        signature = inspect.signature(function, annotation_format=Format.FORWARDREF)
+        self._receiver = next(iter(signature.parameters), "")
         parameters = list(signature.parameters.values())[1:]
         self.context_name = ""
         """The name of its parameter for the context, or "" if it has none."""
@@ -252,8 +248,13 @@ class Method:
         """Add omitted ids to `kwargs`. Inside a command, all members must draw the same ones."""
         for name, position in self._ids.items():
             if position >= len(args) and kwargs.get(name, NEW_ID) is NEW_ID:
-                draw = randbelow if context is None else context.random.randrange
-                kwargs[name] = f"{draw(2**64):016x}"
+                kwargs[name] = _new_uuid(context) if name in self._uuids else _new_text_id(context)
+
+    @cached_property
+    def _uuids(self) -> set[str]:
+        """The parameters whose `NEW_ID` is a `UUID`."""
+        hints = {name: self._hints[name] for name in self._ids.keys() & self._hints.keys()}
+        return {name for name, hint in hints.items() if UUID in alternatives_of(hint)}
 
     @cached_property
     def call_type(self) -> Any:
@@ -309,7 +310,7 @@ class Method:
     @cached_property
     def _hints(self) -> dict[str, Any]:
         """Resolved lazily, because an annotation may name a class defined later in its module."""
-        hints = get_type_hints(self.function, localns=classes_in(self._owner), include_extras=True)
+        hints = parameter_hints(self.function, classes_in(self._owner))
         return {name: _substitute(hint, self._type_arguments) for name, hint in hints.items()}
 
     def problems(self) -> Iterator[Problem]:
@@ -317,29 +318,26 @@ class Method:
         subject = f"the {self.noun} {self._title}"
         for error in self._signature_errors():
             yield Problem(self._owner, self.name, f"{subject} {error}")
-        with suppress(NameError):
-            for name, hint in self._hints.items():
-                if hint is not Context:
-                    part = "the result" if name == "return" else f"the parameter {name}"
-                    yield from type_problems(hint, self._owner, self.name, f"{part} of {subject}")
+        for name, hint in self._hints.items():
+            if hint is not Context and not isinstance(hint, NameError) and name != self._receiver:
+                part = "the result" if name == "return" else f"the parameter {name}"
+                yield from type_problems(hint, self._owner, self.name, f"{part} of {subject}")
 
     def _signature_errors(self) -> Iterator[str]:
         if inspect.iscoroutinefunction(self.function) or inspect.isgeneratorfunction(self.function):
             yield "must be a plain function, without async or yield"
         names = []
         for parameter in self._signature.parameters.values():
-            if parameter.kind in (parameter.POSITIONAL_OR_KEYWORD, parameter.KEYWORD_ONLY):
-                names.append(parameter.name)
-            else:
-                yield (
-                    f"cannot take {parameter}: each argument is sent by its name. "
-                    "Take a list or a dict"
-                )
-        try:
-            hints = self._hints
-        except NameError as error:
-            yield f"has annotations that cannot be resolved ({error}): {IMPORT_ADVICE}"
-            return
+            cannot = f"cannot take {parameter}: each argument is sent by its name"
+            if parameter.kind in (parameter.VAR_POSITIONAL, parameter.VAR_KEYWORD):
+                yield f"{cannot}. Take a list or a dict"
+                continue
+            names.append(parameter.name)
+            if parameter.kind is parameter.POSITIONAL_ONLY:
+                yield "has a positional-only parameter, but arguments are sent by name: remove `/`"
+        hints = self._hints
+        if errors := [str(hint) for hint in hints.values() if isinstance(hint, NameError)]:
+            yield f"has annotations that cannot be resolved ({'; '.join(errors)}): {IMPORT_ADVICE}"
         for name in (name for name in names if hints.get(name) is Context):
             if self._base is Call:
                 yield f"must start with: def {self.name}(self, {name}: Context, ...)"
@@ -357,6 +355,18 @@ class Method:
             missing.append(f"its result, such as -> {'None' if self._base is Call else 'int'}")
         if missing:
             yield f"must annotate {'; '.join(missing)}"
+
+
+def _new_text_id(context: Context | None) -> str:
+    draw = randbelow if context is None else context.random.randrange
+    return f"{draw(2**64):016x}"
+
+
+def _new_uuid(context: Context | None) -> UUID:
+    if context is None:
+        return uuid7()
+    milliseconds = int(context.now * 1000) % 2**48
+    return UUID(int=milliseconds << 80 | context.random.randrange(2**80), version=7)
 
 
 def _type_arguments(kind: type, generic: type) -> dict[object, object]:
@@ -517,7 +527,7 @@ def command(method: Any = None, /, **options: Any) -> Any:
 
     Annotate the parameters and result with types that msgspec can encode. The log stores the names
     of the method and its parameters, so renaming one needs `migrate_command`.
-    A command that creates an item takes its id as `id: str = NEW_ID`.
+    A command that creates an item takes its id as `id: str = NEW_ID`, or `id: UUID = NEW_ID`.
 
     :param optimistic: if False, a page shows the effect only once the command is committed. This
         extends to commands that call it, and to the pending changes queued behind it

@@ -10,7 +10,7 @@ from contextlib import suppress
 from functools import partial
 from inspect import getmodule
 from traceback import clear_frames
-from typing import Any, Final, get_type_hints
+from typing import Any, Final
 
 from msgspec import Struct
 
@@ -18,9 +18,18 @@ from wraft.core._files.sources import original_module
 from wraft.core._values.coercions import is_exact_number
 from wraft.core._values.cycles import encode
 from wraft.core._values.equality import find_difference
+from wraft.core._values.hints import field_hints, parameter_hints, require_supported
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core._wire.messages import EXPIRED, FAILED, AnswerStatus
-from wraft.core.errors import CommandFailed, OutcomeUnknown, QuotaExceeded, RaftError, Refused
+from wraft.core.errors import (
+    CommandFailed,
+    OutcomeUnknown,
+    QuotaExceeded,
+    RaftError,
+    Refused,
+    ResultLost,
+    UnstorableValue,
+)
 
 MAX_ERROR_CHARACTERS: Final = 1000
 """The maximum length of an exception's message in a reply, as it may quote a whole command."""
@@ -107,10 +116,11 @@ def _attributes(error: Refused) -> Iterator[tuple[str, bytes]]:
 
 
 def _decode_attribute(kind: type[Refused], name: str, data: bytes) -> Any:
-    hints: dict[str, Any] = {}
-    with suppress(NameError, TypeError):
-        hints = get_type_hints(kind.__init__) | get_type_hints(kind)
-    return MsgpackDecoder(Any if name == "args" else hints.get(name, Any)).decode(data)
+    hint = (parameter_hints(kind.__init__) | field_hints(kind)).get(name, Any)
+    if name == "args" or isinstance(hint, NameError):
+        hint = Any
+    require_supported(hint)
+    return MsgpackDecoder(hint).decode(data)
 
 
 def command_failure(data: bytes) -> RaftError:
@@ -122,10 +132,13 @@ def command_failure(data: bytes) -> RaftError:
             return _recreate(_decode_details(details), text) if details else Refused(text)
         return Refused(text)
     text = data.decode(errors="backslashreplace")
-    if is_lost_result(data) or data == ALREADY_ANSWERED:
+    if is_lost_result(data):
+        return ResultLost(text)
+    if data == ALREADY_ANSWERED:
         return OutcomeUnknown(text)
     name, _, rest = text.partition(": ")
-    return QuotaExceeded(rest) if name == QuotaExceeded.__name__ else CommandFailed(text)
+    own = {kind.__name__: kind for kind in (QuotaExceeded, UnstorableValue)}
+    return own[name](rest) if name in own else CommandFailed(text)
 
 
 def _recreate(details: _Details, message: str) -> Refused:

@@ -4,20 +4,28 @@ import ast
 import sys
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
-from inspect import get_annotations, getsourcefile, getsourcelines
-from typing import Any, Final, NamedTuple, get_args, get_origin, get_type_hints, is_typeddict
+from inspect import getsourcefile, getsourcelines
+from typing import Any, Final, NamedTuple, Self, Union, get_origin
 
 from msgspec import inspect
 
 from wraft.core._values.annotations import (
     IMPORT_ADVICE,
-    HasFields,
+    checked_type,
     child_types,
     is_pydantic,
     types_in,
 )
+from wraft.core._values.hints import (
+    UnsupportedHint,
+    alternatives_of,
+    field_hints,
+    parts_in,
+    records_in,
+)
+from wraft.core._values.kinds import HasFields, kind_of
 from wraft.core._values.structure import has_fields
-from wraft.core._wire.decoding import MsgpackDecoder, type_info
+from wraft.core._wire.decoding import type_info
 from wraft.core.errors import InvalidState
 
 _REPLACEMENTS: Final = {
@@ -51,12 +59,15 @@ class Problem(NamedTuple):
 
     :param name: the field or method, or "" for the class as a whole
     :param place: "file:line", if the mistake is elsewhere in the State's code
+    :param is_tolerated: code that may already have data still runs with it, so that it can replay
+        its log. Drafts, tests, new releases and new clusters refuse it
     """
 
     owner: type
     name: str
     message: str
     place: str = ""
+    is_tolerated: bool = False
 
     def locate(self) -> str:
         """Return "file:line", or "" if the class has no source."""
@@ -115,14 +126,17 @@ def type_problems(hint: Any, owner: type, name: str, subject: str) -> Iterator[P
     if (error := _error_of(hint)) is None:
         return _opaque_parts(hint, owner, name, subject)
     # msgspec reports only the first field that fails, and not where it is.
-    inner = [problem for record in _records_in(hint) for problem in _field_problems(record)]
-    return iter(inner or [Problem(owner, name, _undecodable(subject, error))])
+    found = [problem for record in records_in(hint) for problem in _field_problems(record)]
+    if not found or _ambiguous_union(hint):
+        found.append(Problem(owner, name, _undecodable(subject, hint, error, owner)))
+    return iter(found)
 
 
 def _error_of(hint: Any) -> Exception | None:
     try:
-        MsgpackDecoder(hint)
-        type_info(hint)
+        checked_type(hint)
+        for node in types_in(hint):
+            kind_of(node)
     except (TypeError, NameError) as error:
         return error
     return None
@@ -142,42 +156,13 @@ def _opaque_parts(hint: Any, owner: type, name: str, subject: str) -> Iterator[P
 def _field_problems(record: type) -> Iterator[Problem]:
     """Yield the problems of the fields, except those that come from other classes."""
     for name, hint in field_hints(record).items():
-        subject = f"{record.__name__}.{name}" if name else f"a field of {record.__name__}"
+        subject = f"{record.__name__}.{name}"
         if isinstance(hint, NameError):
-            yield Problem(record, name, _undecodable(subject, hint))
+            yield Problem(record, name, _undecodable(subject, hint, hint, record))
         elif (error := _error_of(hint)) is None:
             yield from _opaque_parts(hint, record, name, subject)
-        elif not any(map(_error_of, _records_in(hint))):
-            yield Problem(record, name, _undecodable(subject, error))
-
-
-def field_hints(record: type) -> dict[str, Any]:
-    """Return the annotation of each field, or the `NameError` from resolving it."""
-    hints: dict[str, Any] = {}
-    for base in reversed(record.__mro__):
-        try:
-            annotations = get_annotations(base)
-        except NameError as error:  # One undefined name hides them all.
-            hints[""] = error
-            continue
-        for name, annotation in annotations.items():
-            alone = type(
-                "", (), {"__module__": base.__module__, "__annotations__": {"": annotation}}
-            )
-            try:
-                hints[name] = get_type_hints(alone, None, classes_in(base), include_extras=True)[""]
-            except NameError as error:
-                hints[name] = error
-    return {name: hint for name, hint in hints.items() if "ClassVar" not in str(hint)}
-
-
-def classes_in(owner: type) -> dict[str, Any]:
-    """Return what a class's annotations can name besides globals: it, and the classes within it."""
-    nested = {name: value for name, value in vars(owner).items() if isinstance(value, type)}
-    parameters = {
-        parameter.__name__: parameter for parameter in getattr(owner, "__type_params__", ())
-    }
-    return {owner.__name__: owner, **nested, **parameters}
+        elif not any(map(_error_of, records_in(hint))) or _ambiguous_union(hint):
+            yield Problem(record, name, _undecodable(subject, hint, error, record))
 
 
 def is_storable(hint: Any) -> bool:
@@ -185,27 +170,43 @@ def is_storable(hint: Any) -> bool:
     return not isinstance(hint, NameError) and not any(type_problems(hint, object, "", ""))
 
 
-def _records_in(hint: Any) -> list[type]:
-    """Return the classes with fields in an annotation, at any depth."""
-    records: list[type] = []
-    hints = [hint]
-    for annotation in hints:
-        hints += get_args(annotation)
-        kind = get_origin(annotation) or annotation
-        if isinstance(kind, type) and kind not in records and _is_record(kind):
-            records.append(kind)
-            hints += field_hints(kind).values()
-    return records
-
-
-def _is_record(kind: type) -> bool:
-    return has_fields(kind) or is_typeddict(kind) or hasattr(kind, "_fields")
-
-
-def _undecodable(subject: str, error: Exception) -> str:
+def _undecodable(subject: str, hint: Any, error: Exception, owner: type) -> str:
+    if records := _ambiguous_union(hint):
+        return (
+            f"{subject} is a union of classes that cannot be told apart once they are encoded. "
+            f"Make each of {', '.join(record.__name__ for record in records)} a msgspec.Struct "
+            f"with a tag, as in `class {records[0].__name__}(Struct, tag=True)`, without @dataclass"
+        )
     if isinstance(error, NameError):
         return f"{subject} has an annotation that cannot be resolved ({error}): {IMPORT_ADVICE}"
-    return f"{subject} has a type that cannot be stored or sent: {error}"
+    cannot = f"{subject} has a type that cannot be stored or sent"
+    if isinstance(error, UnsupportedHint):
+        return f"{cannot}: {error}"
+    if Self in parts_in(hint) and subject.startswith("the result"):
+        return (
+            f"{subject} is Self, which would send the whole State to the caller: return None, or "
+            "only the values that the caller needs"
+        )
+    if Self in parts_in(hint):
+        return f"{subject} uses Self, which cannot be stored or sent: write {owner.__name__}"
+    if "union" in str(error).lower():
+        return (
+            f"{cannot}: {error}. Use one type, or wrap each alternative in a Struct of its own, as "
+            "in `class Price(Struct, tag=True)`"
+        )
+    return f"{cannot}: {error}. Use plain data, such as strings, lists, dicts and Structs"
+
+
+def _ambiguous_union(hint: Any) -> list[type]:
+    """Return the classes of a union in this annotation, if one of several has no tag."""
+    with suppress(UnsupportedHint):
+        for union in (part for part in parts_in(hint) if get_origin(part) is Union):
+            members = (get_origin(member) or member for member in alternatives_of(union))
+            records = [kind for kind in members if isinstance(kind, type) and has_fields(kind)]
+            configs = (getattr(record, "__struct_config__", None) for record in records)
+            if len(records) > 1 and any(getattr(config, "tag", None) is None for config in configs):
+                return records
+    return []
 
 
 def _custom_types(node: inspect.Type, subject: str) -> Iterator[str]:

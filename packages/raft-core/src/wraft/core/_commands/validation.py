@@ -7,31 +7,33 @@ import ast
 import inspect
 import re
 import textwrap
+from annotationlib import ForwardRef
 from collections import Counter, OrderedDict, defaultdict, deque
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import Field, is_dataclass
 from functools import cache
-from typing import Any, Final, cast, get_origin, get_type_hints
+from typing import Any, Final, cast, evaluate_forward_ref, get_origin, get_type_hints
 
 import msgspec
 
 from wraft.core._commands.methods import NEW_ID, UNBOUND, Method, commands_of, queries_of
 from wraft.core._commands.problems import (
     Problem,
-    field_hints,
     invalid_state,
     is_storable,
     remedy_for,
     type_problems,
 )
 from wraft.core._context import Context
-from wraft.core._values.annotations import IMPORT_ADVICE, HasFields, is_pydantic, types_in
+from wraft.core._values.annotations import IMPORT_ADVICE, is_pydantic, type_or_any, types_in
 from wraft.core._values.coercions import is_exact_number
 from wraft.core._values.cycles import encode
 from wraft.core._values.equality import differing_fields, find_difference
+from wraft.core._values.hints import field_defaults, field_hints, records_in
+from wraft.core._values.kinds import MappingType, SetType
 from wraft.core._values.serializer import serializer_of
-from wraft.core._values.structure import field_names
+from wraft.core._values.structure import field_names, has_fields, is_frozen
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core.errors import InvalidState
 from wraft.core.interfaces import SnapshotState, State
@@ -132,10 +134,9 @@ def _hints_in_init(kind: type) -> dict[str, Any]:
     hints = {}
     for _, node in _nodes_in_methods(kind):
         if isinstance(node, ast.AnnAssign) and isinstance(node.target, ast.Attribute):
-            annotations = {"": ast.unparse(node.annotation)}
-            holder = type("", (), {"__module__": kind.__module__, "__annotations__": annotations})
+            reference = ForwardRef(ast.unparse(node.annotation), module=kind.__module__)
             with suppress(Exception):  # Python never evaluates it, so it may be anything.
-                hints[node.target.attr] = get_type_hints(holder)[""]
+                hints[node.target.attr] = evaluate_forward_ref(reference)
     return hints
 
 
@@ -174,11 +175,7 @@ def _field_problems(kind: type) -> list[Problem]:
     if not _is_record(kind) or issubclass(kind, SnapshotState):
         return []
     problems = [*type_problems(kind, kind, "", kind.__name__), *_default_problems(kind)]
-    if is_dataclass(kind):
-        is_frozen = vars(kind).get("__dataclass_params__") and kind.__dataclass_params__.frozen  # type: ignore[attr-defined]  # typeshed omits it
-    else:
-        is_frozen = issubclass(kind, msgspec.Struct) and kind.__struct_config__.frozen
-    if is_frozen:
+    if is_frozen(kind) and (not is_dataclass(kind) or "__dataclass_params__" in vars(kind)):
         message = f"{kind.__name__} is frozen, so no command could change it: remove frozen=True"
         problems.append(Problem(kind, "", message))
     return problems
@@ -190,43 +187,41 @@ def _default_problems(kind: Any) -> Iterator[Problem]:
     With `price: Decimal = 0`, a member that has loaded a snapshot would have a Decimal, and the
     others an int. An int for a float is restored as it was, except in a dict key or a set item.
     """
-    for node in types_in(kind):
-        if not isinstance(node, HasFields):
-            continue
-        owner = get_origin(node.cls) or node.cls
-        if isinstance(node, msgspec.inspect.DataclassType):
+    for owner in records_in(kind):
+        if has_fields(owner) and not issubclass(owner, msgspec.Struct):
             yield from _missing_decorators(owner)
-        for field in node.fields:
-            subject, default = f"{field.name} of {owner.__name__}", field.default
+        for name, (default, _) in field_defaults(owner).items():
+            subject, hint = f"{name} of {owner.__name__}", field_hints(owner).get(name)
             if advice := _MISPLACED_DEFAULTS.get(type(default)):
-                yield Problem(owner, field.name, f"{subject} uses {advice}")
-            if not isinstance(default, int | float | tuple):
+                yield Problem(owner, name, f"{subject} uses {advice}")
+            if not (isinstance(default, int | float | tuple) and is_storable(hint)):
                 continue
             try:
-                loaded = msgspec.convert(default, get_type_hints(node.cls)[field.name])
+                loaded = msgspec.convert(default, hint)
                 is_changed = encode(loaded) != encode(default)
-            except TypeError, NameError, KeyError, ValueError, OverflowError:
+            except TypeError, ValueError, OverflowError:
                 continue  # A default of an entirely wrong type is reported when it is saved.
             if is_changed and (
-                find_difference(default, loaded, "", is_exact_number) or _is_hashed(node, kind)
+                find_difference(default, loaded, "", is_exact_number) or _is_hashed(owner, kind)
             ):
                 yield Problem(
                     owner,
-                    field.name,
+                    name,
                     f"{subject} has the default {default!r}, which becomes {loaded!r} whenever it "
                     f"is stored and loaded: write {loaded!r}",
                 )
 
 
-def _is_hashed(part: HasFields, kind: Any) -> bool:
-    """Whether `kind` has this part inside a dict key or a set item."""
+def _is_hashed(record: type, kind: Any) -> bool:
+    """Whether `kind` has this class inside a dict key or a set item."""
     hashed: list[msgspec.inspect.Type] = []
     for node in types_in(kind):
-        if isinstance(node, msgspec.inspect.DictType):
+        if isinstance(node, MappingType):
             hashed += types_in(node.key_type)
-        elif isinstance(node, msgspec.inspect.SetType | msgspec.inspect.FrozenSetType):
+        elif isinstance(node, SetType):
             hashed += types_in(node.item_type)
-    return any(node is part for node in hashed)
+    classes = (getattr(node, "cls", None) for node in hashed)
+    return any((get_origin(cls) or cls) is record for cls in classes)
 
 
 def _missing_decorators(kind: type) -> Iterator[Problem]:
@@ -250,9 +245,9 @@ def _missing_decorators(kind: type) -> Iterator[Problem]:
 @cache
 def _class_data(kind: type) -> list[tuple[type, str]]:
     """Find `items = []` in a class: it looks like a field, but all copies would share it."""
-    records = msgspec.inspect.StructType, msgspec.inspect.DataclassType
-    kinds = [kind, *(node.cls for node in types_in(kind) if isinstance(node, records))]
-    bases = dict.fromkeys(base for kind in kinds for base in (get_origin(kind) or kind).__mro__)
+    is_stored = not issubclass(kind, SnapshotState) or types_in(kind)[1:]
+    kinds = [kind, *(filter(has_fields, records_in(kind)) if is_stored else ())]
+    bases = dict.fromkeys(base for kind in kinds for base in kind.__mro__)
     return [
         (base, name)
         for base in bases
@@ -296,24 +291,22 @@ def _value_problems(state: State, *, may_have_data: bool) -> Iterator[Problem]:
 
 def _unstorable_defaults(kind: type) -> Iterator[Problem]:
     """Yield the defaults, anywhere in this type, that break their annotation."""
-    for node in types_in(kind):
-        if not isinstance(node, HasFields):
-            continue
-        owner = get_origin(node.cls) or node.cls
-        for field in node.fields:
-            is_checked_by_value = owner is kind and field.default is None
-            if not is_checked_by_value and (found := _wrong_default(field)):
-                yield Problem(owner, field.name, f"{owner.__name__}.{field.name} {found}")
+    for owner in records_in(kind):
+        for name, (default, factory) in field_defaults(owner).items():
+            hint = field_hints(owner).get(name, Any)
+            is_checked_by_value = owner is kind and default is None
+            if is_checked_by_value or isinstance(hint, NameError):
+                continue
+            if found := _wrong_default(type_or_any(hint), default, factory):
+                yield Problem(owner, name, f"{owner.__name__}.{name} {found}")
 
 
-def _wrong_default(field: msgspec.inspect.Field) -> str:
-    options = getattr(field.type, "types", [field.type])
-    if field.default is None and not any(map(_may_be_none, options)):
+def _wrong_default(kind: msgspec.inspect.Type, default: object, factory: object) -> str:
+    if default is None and not any(map(_may_be_none, getattr(kind, "types", [kind]))):
         return "has the default None: add `| None` to its annotation"
-    is_container = isinstance(field.type, msgspec.inspect.DictType | msgspec.inspect.ListType)
-    if is_container and callable(field.default_factory):
+    if isinstance(kind, MappingType | msgspec.inspect.ListType) and callable(factory):
         with suppress(Exception):  # It fails again, with its traceback, where it is really used.
-            made = type(field.default_factory())
+            made = type(factory())
             if made in (defaultdict, Counter, OrderedDict, deque):
                 return f"uses {made.__name__}, which cannot be stored or sent: {remedy_for(made)}"
     return ""

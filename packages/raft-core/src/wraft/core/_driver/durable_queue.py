@@ -56,6 +56,7 @@ from wraft.core.errors import (
     Overloaded,
     RaftError,
     Refused,
+    ResultLost,
     StorageFailed,
     UnsupportedVersion,
 )
@@ -443,14 +444,14 @@ class DurableQueue(Timed):
         """Return a command's result, and its outcome if that counts as a refusal."""
         if outcome.status != APPLIED:
             error = command_failure(outcome.data)
-            return error, None if isinstance(error, OutcomeUnknown) else outcome
+            return error, None if isinstance(error, OutcomeUnknown | ResultLost) else outcome
         if item.is_obsolete:
-            return OutcomeUnknown("applied, but by an earlier version of the program"), None
+            return ResultLost("applied, but by an earlier version of the program"), None
         try:
             return self._machine.codec.decode_outcome(outcome, item.command), None
         except Exception as error:  # noqa: BLE001 - the user's code; the member must not stop for it
             _log.exception("the result of a queued command cannot be read")
-            return OutcomeUnknown(f"applied, but its result cannot be read: {error}"), None
+            return ResultLost(f"applied, but its result cannot be read: {error}"), None
 
     # --- storage -------------------------------------------------------------------------------
 

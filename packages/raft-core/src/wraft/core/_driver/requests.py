@@ -104,8 +104,7 @@ class Requests:
 
     def explain(self, error: RaftError) -> RaftError:
         """Return this error, with its cause if the cluster is unavailable for a known reason."""
-        is_open = isinstance(error, OutcomeUnknown) and not str(error).startswith("applied, but")
-        if not (is_open or isinstance(error, NoLeader)) or self._has_stopped:
+        if not isinstance(error, OutcomeUnknown | NoLeader) or self._has_stopped:
             return error
         if (cause := self.why_unavailable()) is None:
             return error

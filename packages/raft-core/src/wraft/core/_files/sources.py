@@ -111,6 +111,11 @@ def remember_sources(kind: type) -> None:
         sources_of(kind)
 
 
+def imported_source(module: ModuleType) -> bytes | None:
+    """Return what a module's file had when it was imported, if that was remembered."""
+    return _IMPORTED[module][2] if _is_remembered(module) else None
+
+
 def is_in_archive(kind: type) -> bool:
     """Whether a class was imported from a zip file or a similar bundle, instead of a folder."""
     spec = getattr(sys.modules.get(kind.__module__), "__spec__", None)

@@ -9,16 +9,17 @@ This is for tests and drafts; production members never import it. For each entry
 - applies the entry again to a restored copy, with every set reordered (`set_order`).
 """
 
+import logging
 import signal
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from copy import deepcopy
-from functools import partial
+from functools import cache, partial
 from time import monotonic, process_time
 from typing import Any, Final, TypeAlias
 
-from wraft.core._commands import Outcome, wants_rollback
+from wraft.core._commands import Outcome, queries_of, wants_rollback
 from wraft.core._protection.determinism.muting import muted
 from wraft.core._protection.determinism.repetition import check_repeatable
 from wraft.core._protection.determinism.watch import Watch
@@ -26,8 +27,10 @@ from wraft.core._state_machine import Observers, StateMachine, decode_session_co
 from wraft.core._values.coercions import ValueChanged
 from wraft.core._values.equality import difference, state_difference
 from wraft.core._values.unstorable import unencodable_field
-from wraft.core.errors import NondeterminismError, RaftError
+from wraft.core.errors import NondeterminismError, RaftError, UnstorableValue
 from wraft.core.interfaces import SnapshotState, State
+
+_queries_log = logging.getLogger("wraft.core.queries")
 
 _TIME_FRACTION: Final = 0.05
 """The fraction of the time that checks may use in the long run."""
@@ -98,10 +101,10 @@ class StateChecks:
         for machine in self._machines:
             machine.check_unchanged()
 
-    def _report(self, text: str) -> None:
-        if text not in self._reported:
-            self._reported.add(text)
-            self._on_error(NondeterminismError(text))
+    def _report(self, error: NondeterminismError) -> None:
+        if str(error) not in self._reported:
+            self._reported.add(str(error))
+            self._on_error(error)
 
     def _has_time(self) -> bool:
         now = monotonic()
@@ -117,7 +120,7 @@ class _CheckedMachine(StateMachine):
     def __init__(
         self,
         state: State,
-        report: Callable[[str], None],
+        report: Callable[[NondeterminismError], None],
         has_time: Callable[[], bool],
         spend: Callable[[float], None],
         *,
@@ -140,9 +143,10 @@ class _CheckedMachine(StateMachine):
         self._is_intact = True
         """False after a change that has failed, and so may have reached only some copies."""
         if self._own.mirror is not None:
-            self._own.mirror.on_undone = report
-        self._own.alias_guard.on_unreliable = report
-        self._report_error, self._has_time, self._spend = report, has_time, spend
+            self._own.mirror.on_undone = self._report_error
+            _note_guarded_queries(type(state))
+        self._own.alias_guard.on_unreliable = self._report_error
+        self._on_error, self._has_time, self._spend = report, has_time, spend
         self._name = type(state).__name__
         self._seen: set[type] = set()
         self._last_saved: bytes | None = None
@@ -151,6 +155,9 @@ class _CheckedMachine(StateMachine):
         self._empty: Any = None
         with suppress(TypeError):  # A state that holds a lock or a file can only be watched.
             self._empty = deepcopy(state)
+
+    def _report_error(self, text: str) -> None:
+        self._on_error(NondeterminismError(text))
 
     def restore(self, data: bytes) -> None:
         self._last_saved = None
@@ -249,7 +256,8 @@ class _CheckedMachine(StateMachine):
         failed_count = self.sessions.failed_count
         with postponed, Watch(type(self.state)) as watch:
             applied = super().apply(data, *args, **kwargs)
-        message = watch.error or self._check_restore()
+        unstorable = None if watch.error else self._check_restore()
+        message = watch.error or unstorable
         if watch.partial and self.sessions.failed_count == failed_count:
             message = message or (
                 f"{watch.partial} changed the state and then raised, but its caller caught the "
@@ -286,7 +294,8 @@ class _CheckedMachine(StateMachine):
             call()
         if message:
             names = ", ".join(dict.fromkeys(type(command).__name__ for command in commands))
-            self._report_error(f"{message} (at {f'the command {names}' if names else 'a timer'})")
+            make = UnstorableValue.because if unstorable else NondeterminismError
+            self._on_error(make(f"{message} (at {f'the command {names}' if names else 'a timer'})"))
         return applied
 
     def _new_machine(self, snapshot: bytes | None = None) -> StateMachine:
@@ -342,6 +351,26 @@ class _CheckedMachine(StateMachine):
             if found := difference(result, another, "the result"):
                 return found
         return difference(_timers(self), _timers(twin), "the timers")
+
+
+@cache
+def _note_guarded_queries(kind: type) -> None:
+    """Name the line that costs each query its fast path. A page serves no clients."""
+    if sys.platform == "emscripten":
+        return
+    from wraft.core._release.read_only.search import doubt_about  # noqa: PLC0415 - not for pages
+
+    for name in queries_of(kind):
+        if doubt := doubt_about(kind, name):
+            _queries_log.warning(
+                "%s: the query %s.%s is not evidently read-only: %s. It works, but a member "
+                "compares the whole State after it, which is slow if that is large. See "
+                "docs/how_to/write_a_state.md#queries",
+                doubt.place,
+                kind.__name__,
+                name,
+                doubt.what,
+            )
 
 
 def _postponed(

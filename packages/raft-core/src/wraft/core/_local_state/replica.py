@@ -3,9 +3,10 @@
 import asyncio
 from collections.abc import Callable
 from contextlib import suppress
+from functools import cached_property
 from operator import call
 from threading import get_ident
-from typing import Any, Final, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, Final, Generic, TypeVar
 
 from msgspec import DecodeError, msgpack
 
@@ -17,6 +18,9 @@ from wraft.core._state_machine import StateMachine
 from wraft.core._values import has_same_fields
 from wraft.core.errors import Refused, StateFailed, UnsupportedVersion
 from wraft.core.interfaces import S_co
+
+if TYPE_CHECKING:
+    from wraft.core._local_state.query_guard import QueryGuard
 
 T = TypeVar("T")
 
@@ -42,6 +46,7 @@ class LocalReplica(Generic[S_co]):
         self.is_closed = False
         """Whether the node's block has exited, so that another node may use its storages."""
         self._state = state
+        self._machine = machine
         self._programs = machine.programs
         self._health = health
         self._clock = clock
@@ -127,9 +132,15 @@ class LocalReplica(Generic[S_co]):
         """See `Host.undo_changes`."""
         if self._health.blocked is not None:
             return False
-        mirrors = dict.fromkeys([self._programs.own.mirror, self._programs.active.mirror])
-        undone = [mirror.check() for mirror in mirrors if mirror is not None]
+        undone = [mirror.check() for mirror in self._programs.mirrors]
         return any(undone)
+
+    @cached_property
+    def query_guard(self) -> QueryGuard:
+        """See `Host.query_guard`."""
+        from wraft.core._local_state.query_guard import QueryGuard  # noqa: PLC0415 - not for pages
+
+        return QueryGuard(self._machine, self._health)
 
     def _check_later(self, mirror: Mirror) -> None:
         def check() -> None:

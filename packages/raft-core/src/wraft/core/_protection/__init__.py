@@ -6,6 +6,7 @@
   candidates with `global_data` and `reachable`.
 - `save_check` fails a command that leaves a small draft unstorable.
 - `determinism` finds code that would make replicas differ. Only tests and drafts import it.
+  `clocks` lists the functions that do.
 """
 
 from wraft.core._protection.mirror import Mirror, private_copy

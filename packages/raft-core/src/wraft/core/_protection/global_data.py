@@ -16,13 +16,14 @@ from typing import Any, Final
 from wraft.core._concurrency.progress_meter import ProgressMeter
 from wraft.core._protection.reachable import Author, held_by, is_code, walk
 from wraft.core._values.annotations import types_in
+from wraft.core._values.kinds import COLLECTIONS, MAPPINGS
 from wraft.core._values.structure import field_names, field_setter, has_fields, is_hashable
 
 SMALL: Final = 500
 """Counting the references to this many objects takes about as long as applying a command."""
 
-_HOLDERS: Final = (tuple, frozenset, partial, MethodType, MappingProxyType)
-"""Objects that count as immutable, but can hold mutable data."""
+_HOLDERS: Final = (*COLLECTIONS, partial, MethodType, MappingProxyType)
+"""Objects that can hold mutable data, even if they count as immutable themselves."""
 _CACHE: Final = type(cache(len))
 
 
@@ -185,7 +186,7 @@ def _is_mutable_data(value: object) -> bool:
 
 
 def _contents_of(value: Any) -> Any:
-    if isinstance(value, dict):
+    if isinstance(value, MAPPINGS):
         return dict(value)
     if isinstance(value, set):
         return set(value)

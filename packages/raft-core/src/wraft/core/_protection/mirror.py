@@ -78,7 +78,9 @@ class Mirror:
         """When `check_if_due` will check again."""
         self.check_elsewhere: Callable[[], bool] = lambda: False
         """Lets `check_if_due` leave the check to the background. Returns whether it has."""
-        self._reloads = 0
+        self.reloads = 0
+        self.undone_count = 0
+        """How many of the `reloads` have certainly undone a change."""
         self._private = private
         commands = types_of_apply(state)[0]
         self._commands = CommandDecoder[Any](commands, type(state))
@@ -103,7 +105,7 @@ class Mirror:
 
     def reload(self) -> None:
         """Copy the private State into the same object, which the program may hold."""
-        self._reloads += 1
+        self.reloads += 1
         try:
             copy_into(self.state, self._private, self._on_progress)
         except Exception:  # noqa: BLE001 - the user's code
@@ -122,9 +124,9 @@ class Mirror:
 
     def check_image(self) -> bytes:
         """Check a copy of this process. Return b"" if the original needs a `check`."""
-        reloads = self._reloads
+        reloads = self.reloads
         self.check()
-        return self._bytes.to_bytes(8) if self._reloads == reloads else b""
+        return self._bytes.to_bytes(8) if self.reloads == reloads else b""
 
     def on_image_checked(self, result: bytes, now: float) -> None:
         """Act on the result of `check_image`."""
@@ -167,6 +169,7 @@ class Mirror:
             self._on_differs()
         self.reload()
         if is_certain:
+            self.undone_count += 1
             self._bytes //= _SLOW_FACTOR  # Readers would see the next change for ten times as long.
             self._report(changed)
         return is_certain

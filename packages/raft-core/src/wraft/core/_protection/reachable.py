@@ -7,14 +7,20 @@ it needs no source files. Fingerprints cannot use it; see `_release.fingerprint`
 
 import gc
 import sys
+import types
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import suppress
 from functools import cache
 from inspect import getattr_static
 from types import CodeType, FunctionType, ModuleType
-from typing import Any, NamedTuple, Self
+from typing import Any, Final, NamedTuple, Self
 
-from wraft.core._values.structure import COLLECTIONS, SIMPLE
+from wraft.core._values.kinds import COLLECTIONS
+from wraft.core._values.structure import SIMPLE
+
+_LAZY_IMPORT: Final = getattr(types, "LazyImportType", None)
+"""What a name holds until its first use, from Python 3.15 on."""
 
 
 class Author(NamedTuple):
@@ -41,8 +47,12 @@ class Variable(NamedTuple):
 
     @property
     def value(self) -> Any:
-        """Its current value, or None."""
-        return self.namespace.get(self.name)
+        """Its current value, or None. A lazy import is performed, as the code's first use would."""
+        value: Any = self.namespace.get(self.name)
+        if type(value) is _LAZY_IMPORT:
+            with suppress(Exception):  # The user's code, which then fails at that use.
+                return value.resolve()
+        return value
 
 
 def walk(roots: Iterable[object], enters: Callable[[Any], bool]) -> Iterator[tuple[Any, int]]:

@@ -21,7 +21,7 @@ from wraft.core._values.coercions import ValueChanged
 from wraft.core._values.nesting import count_values
 from wraft.core._values.serializer import Serializer
 from wraft.core._values.unstorable import unencodable_field
-from wraft.core.errors import InvalidState
+from wraft.core.errors import UnstorableValue
 from wraft.core.interfaces import SnapshotState, State
 
 _log = logging.getLogger("wraft.core")
@@ -52,7 +52,7 @@ class SaveCheck:
     def apply(self, apply: Apply, command: Any, context: Context) -> Any:
         """Apply a command.
 
-        :raises InvalidState: the State cannot be stored, and the command must be rolled back
+        :raises UnstorableValue: the State cannot be stored, and the command must be rolled back
         """
         result = apply(command, context)
         if self.is_enabled:
@@ -72,7 +72,7 @@ class SaveCheck:
             reason = f"a value in {where} breaks its annotation: {error}"
             if isinstance(error, ValueChanged) or isinstance(self._state, SnapshotState):
                 reason = message_of(error)
-            raise InvalidState(
+            raise UnstorableValue.because(
                 f"{_describe(command)} was rolled back, because the state could not be "
                 f"stored afterwards: {reason}"
             ) from error

@@ -23,14 +23,14 @@ from itertools import compress, islice
 from types import ModuleType
 from typing import Any, Final, TypeAlias
 
-from msgspec import inspect
-
 from wraft.core._commands import apply_function, clear_locals, types_of_apply
 from wraft.core._concurrency.progress_meter import ProgressMeter, long_step
 from wraft.core._context import Context
 from wraft.core._protection.global_data import SMALL, GlobalData, References
+from wraft.core._values.annotations import type_or_any
 from wraft.core._values.coercions import ValueChanged
 from wraft.core._values.copying import copy_into, copy_of
+from wraft.core._values.kinds import MAPPINGS, HasFields, Shape, kind_of
 from wraft.core._values.structure import (
     HELD_ONCE,
     columns_of,
@@ -47,16 +47,6 @@ _log = logging.getLogger("wraft.core")
 _FIRST_RUNS: Final = 8
 _NEWEST_ITEMS: Final = 16
 _REMEDY: Final = "Store copy.deepcopy(...) of it, or make it and everything in it immutable"
-_SCALARS: Final = (
-    inspect.StrType,
-    inspect.IntType,
-    inspect.FloatType,
-    inspect.BoolType,
-    inspect.BytesType,
-    inspect.EnumType,
-    inspect.DateTimeType,
-    inspect.DecimalType,
-)
 
 
 Apply: TypeAlias = Callable[[Any, Context], Any]
@@ -360,7 +350,7 @@ def _search(roots: list[Any], meter: ProgressMeter) -> Iterable[object]:
 
 def _columns_in(kind: Any, values: list[Any]) -> list[list[Any]]:
     """Return the parts that may be mutable. A custom State may hold objects of any class."""
-    if issubclass(kind, dict | set) or has_fields(kind):
+    if issubclass(kind, (*MAPPINGS, set)) or has_fields(kind):
         with suppress(AttributeError):  # A field was deleted.
             return list(map(list, columns_of(kind, values, names=_nested_fields, hashed=False)))
     return [gc.get_referents(*values)]
@@ -368,7 +358,7 @@ def _columns_in(kind: Any, values: list[Any]) -> list[list[Any]]:
 
 @cache
 def _may_hold_objects(kind: Any) -> bool:
-    if kind.__hash__ is None or issubclass(kind, tuple) or has_fields(kind):
+    if kind.__hash__ is None or issubclass(kind, (*MAPPINGS, tuple)) or has_fields(kind):
         return not issubclass(kind, Enum)
     is_standard = kind.__module__.partition(".")[0] in sys.stdlib_module_names
     return not (is_standard or issubclass(kind, type | Enum | ModuleType))
@@ -377,7 +367,11 @@ def _may_hold_objects(kind: Any) -> bool:
 @cache
 def _nested_fields(kind: type) -> tuple[str, ...]:
     """Return the fields whose annotation allows a mutable value."""
-    with suppress(TypeError, NameError):  # A State with its own snapshots may use any type.
-        fields = getattr(inspect.type_info(kind), "fields", ())
-        return tuple(field.name for field in fields if not isinstance(field.type, _SCALARS))
-    return field_names(kind)
+    if not isinstance(record := type_or_any(kind), HasFields):
+        return field_names(kind)  # A State with its own snapshots may use any type.
+    kinds = {field.name: kind_of(field.type) for field in record.fields}
+    return tuple(
+        name
+        for name, (shape, cls, _) in kinds.items()
+        if shape is not Shape.SCALAR or cls is bytearray
+    )

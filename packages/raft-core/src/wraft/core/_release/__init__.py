@@ -3,7 +3,9 @@
 - `fingerprint` extracts and hashes the code that a State uses.
 - `catalog` finds the saved releases, and which of them is running.
 - `rules` rejects code that a saved copy could not reproduce. It collects what `side_effects`,
-  `uses`, `mutations` and `live_globals` find. `names` is their resolver, `forbidden` their table.
+  `uses`, `mutations`, `live_globals` and `stored_data` find. `names` is their resolver, `forbidden`
+  their table of names, and `nodes` that of syntax.
+- `read_only` recognizes the queries that cannot modify the State.
 - `runtime` identifies the Python and the libraries, which no release covers.
 - `conversion` passes the commands of earlier releases through `migrate_command`.
 - `authoring` is `wraft release`, which only a developer's machine imports.

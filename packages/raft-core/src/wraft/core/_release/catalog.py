@@ -21,6 +21,7 @@ from importlib import import_module
 from importlib.util import module_from_spec, spec_from_file_location
 from operator import attrgetter
 from pathlib import Path
+from types import ModuleType
 from typing import Any, Final
 
 from wraft.core._files.sources import RELEASES, original_module, sources_of
@@ -87,6 +88,8 @@ class Releases:
     def __init__(self, kind: type) -> None:
         self.app = app_name_of_class(kind)
         self.is_draft = False
+        self.objection = ""
+        """What `check_state` has tolerated, because the code may already have data."""
         self.is_under_test = False
         """Whether the clusters that run it are discarded afterwards; see `require_number`."""
         self._converts_data = hasattr(kind, "migrate")
@@ -103,7 +106,7 @@ class Releases:
                 sources.known.update(_modules_in(self.copies[next(reversed(self.copies))]))
         fingerprint = self._declared_fingerprint()
         if fingerprint is None and self.code is not None:
-            _import_deferred(self.code)
+            _import_deferred(self.code, sys.modules[kind.__module__])
             fingerprint = self.code.fingerprint()
         self.all = tuple(self.copies)
         """The saved releases, oldest first."""
@@ -128,6 +131,11 @@ class Releases:
     def is_released(self) -> bool:
         """Whether this code is the latest release. If two share the highest number, neither is."""
         return bool(self.all) and self.usable == self.all
+
+    @property
+    def is_saved(self) -> bool:
+        """Whether this code is one of the saved releases."""
+        return self.own in self.all
 
     @property
     def pinned(self) -> Release | None:
@@ -166,7 +174,7 @@ class Releases:
         :param data_directory: see `Advice`
         :raises InvalidState: the code must be released first
         """
-        if self.is_draft or self.own in self.all or self.is_under_test:
+        if self.is_draft or self.is_saved or self.is_under_test:
             return
         endangers_data = not is_volatile and (self.all or self._converts_data)
         if endangers_data or self.converts_commands:
@@ -177,12 +185,15 @@ class Releases:
             )
 
     def require_source(self, *, is_volatile: bool) -> None:
-        """Refuse to start a real cluster with a State from a REPL or a notebook.
+        """Refuse to start a real cluster with code that could not become its first release.
 
-        Such code is edited all the time, and no fingerprint would notice.
+        That includes a State from a REPL or a notebook, which is edited all the time without any
+        fingerprint noticing.
 
-        :raises InvalidState: the State must be in a file, or a draft
+        :raises InvalidState: the State must be corrected, be in a file, or be a draft
         """
+        if self.objection and not self.is_saved:
+            raise InvalidState(self.objection)
         is_interactive = hasattr(sys, "ps1")  # IPython defines it too.
         if is_interactive and not (self.own or self.is_draft or self.is_under_test or is_volatile):
             raise InvalidState(
@@ -353,11 +364,20 @@ def read_release(folder: Path) -> dict[str, str]:
     return {path.relative_to(folder).as_posix(): read_text(path, InvalidState) for path in paths}
 
 
-def _import_deferred(code: Code) -> None:
-    """By the time a command imports a module, a deployment may have replaced its file."""
-    for module in code.deferred:
+def _import_deferred(code: Code, main: ModuleType) -> None:
+    """By the time a command imports a module, a deployment may have replaced its file.
+
+    That includes a lazy import, which a keyword, `__lazy_modules__` or an option of Python makes.
+    """
+    for name in code.deferred:
         with suppress(Exception):  # The user's code, which then fails in that command.
-            import_module(module)
+            import_module(name)
+    for importer, name, target in code.imports:
+        module = main if importer == code.state.partition(":")[0] else sys.modules.get(importer)
+        with suppress(Exception):  # As above.
+            getattr(module, name)
+            if target in getattr(sys, "lazy_modules", ()):  # `import a.b` has bound only `a`.
+                import_module(target)
 
 
 def _modules_in(copy: Copy) -> set[str]:

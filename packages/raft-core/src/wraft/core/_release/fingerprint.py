@@ -19,11 +19,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from wraft.core._files.sources import Sources, root_of
-
-_Function = ast.FunctionDef | ast.AsyncFunctionDef | ast.Lambda
-_Definition = ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef
-_Comprehension = ast.ListComp | ast.SetComp | ast.DictComp | ast.GeneratorExp
-_Import = ast.Import | ast.ImportFrom
+from wraft.core._release.nodes import Comprehension, Definition, Function, Import
 
 LOGGING: Final = re.compile(r"debug|info|warning|error|exception|critical|setLevel|addHandler")
 _MODIFY_ARGUMENT: Final = frozenset({"setattr", "delattr", "insort", "heappush", "heapify"})
@@ -39,6 +35,8 @@ class Code(NamedTuple):
     """The modules by file name, such as "shop/state.py". They import each other relatively."""
     deferred: tuple[str, ...] = ()
     """The modules that a function imports when it runs. Only `extract` finds them."""
+    imports: tuple[tuple[str, str, str], ...] = ()
+    """Likewise for the imports outside functions: the importer, the name bound, and its path."""
 
     def modules(self) -> dict[str, str]:
         """Return the name of the module in each file."""
@@ -71,7 +69,7 @@ def extract(sources: Sources, name: str) -> Code | None:
     selection.use_global(main, outermost)
     selection.keep_modifications()
     deferred = tuple(sorted(selection.deferred - {sources.module}))
-    return Code(f"{sources.module}:{name}", selection.files(), deferred)
+    return Code(f"{sources.module}:{name}", selection.files(), deferred, tuple(selection.imports))
 
 
 def module_of(file: str) -> str:
@@ -116,7 +114,7 @@ class _Module:
         except ImportError:  # The author may catch this, to run the module as a script.
             return node.module or ""
 
-    def target(self, node: _Import, alias: ast.alias) -> str:
+    def target(self, node: Import, alias: ast.alias) -> str:
         """Return the path of what an import binds."""
         if isinstance(node, ast.ImportFrom):
             return f"{self.origin(node)}.{alias.name}".removesuffix(".*")
@@ -135,6 +133,8 @@ class _Selection:
         self._used = set(_DECIMAL_CONTEXT)
         """The paths of the globals that kept statements use."""
         self.deferred: set[str] = set()
+        self.imports: list[tuple[str, str, str]] = []
+        """A module's own imports come after the first import of that module."""
 
     def module(self, name: str) -> _Module | None:
         """Return a module, if it is the author's."""
@@ -158,7 +158,7 @@ class _Selection:
         self._used.add(f"{module.name}.{name}")
         for statement in module.definitions.get(name, ()):
             self._keep(module, statement)
-            if isinstance(statement, _Import):
+            if isinstance(statement, Import):
                 self._use(module.target(statement, statement.names[0]) + dot + rest)
         for statement in module.definitions.get("*", ()):
             if not isinstance(statement, ast.ImportFrom):
@@ -225,13 +225,15 @@ class _Selection:
         for path in _free(statement) | _quoted_types(statement):
             self.use_global(module, path)
         for node in ast.walk(statement):
-            if not isinstance(node, _Import):
+            if not isinstance(node, Import):
                 continue
             for alias in node.names:
                 path = alias.name if isinstance(node, ast.Import) else module.target(node, alias)
+                if is_executed := node in _executed(statement):
+                    self.imports.append((module.name, next(bound_names([alias])), path))
                 if imported := self._split(path)[0]:
                     self._include(imported)
-                    if node not in _executed(statement):
+                    if not is_executed:
                         self.deferred.add(imported.name)
                 if node is not statement:
                     self._use(path)
@@ -243,7 +245,7 @@ class _Selection:
         while found:
             name, dot, rest = path.partition(".")
             statement = found.definitions.get(name, [None])[0]
-            if not isinstance(statement, _Import) or statement in seen:
+            if not isinstance(statement, Import) or statement in seen:
                 return found, name
             seen.add(statement)
             found, path = self._split(found.target(statement, statement.names[0]) + dot + rest)
@@ -254,7 +256,7 @@ class _Selection:
         if code in seen:
             return
         seen.add(code)
-        if isinstance(code, _Import):
+        if isinstance(code, Import):
             yield from self._modified_by_import(module, code, seen)
             return
         nodes = list(_executed(code))
@@ -264,7 +266,7 @@ class _Selection:
         yield from self._effects(module, nodes, paths, set(), seen)
 
     def _modified_by_import(
-        self, module: _Module, node: _Import, seen: set[ast.AST]
+        self, module: _Module, node: Import, seen: set[ast.AST]
     ) -> Iterator[str]:
         """Importing a module runs it, and a plugin may then add itself to a table."""
         alias = node.names[0]
@@ -319,7 +321,7 @@ class _Selection:
 def _executed(node: ast.AST) -> Iterator[ast.AST]:
     """Like `ast.walk`, but without the inside of functions."""
     yield node
-    if not isinstance(node, _Function):
+    if not isinstance(node, Function):
         for child in ast.iter_child_nodes(node):
             yield from _executed(child)
 
@@ -333,11 +335,11 @@ def bound_names(nodes: Iterable[ast.AST]) -> Iterator[str]:
             yield node.id
         elif isinstance(name := getattr(node, "name", None), str):
             yield name
-        if not isinstance(node, (_Definition, ast.Lambda, ast.comprehension)):
+        if not isinstance(node, (Definition, ast.Lambda, ast.comprehension)):
             yield from bound_names(ast.iter_child_nodes(node))
 
 
-def _locals(function: _Function) -> set[str]:
+def _locals(function: Function) -> set[str]:
     names = set(bound_names(ast.iter_child_nodes(function)))
     names |= {node.arg for node in ast.iter_child_nodes(function.args) if isinstance(node, ast.arg)}
     return names.difference(*(n.names for n in ast.walk(function) if isinstance(n, ast.Global)))
@@ -353,9 +355,9 @@ def _free(node: ast.AST) -> set[str]:
             base = base.value
         return {_path_of(node)} if isinstance(base, ast.Name) else _free(base)
     paths = {path for child in ast.iter_child_nodes(node) for path in _free(child)}
-    if isinstance(node, _Function):
+    if isinstance(node, Function):
         local, outside = _locals(node), [node.args, *getattr(node, "decorator_list", ())]
-    elif isinstance(node, _Comprehension):
+    elif isinstance(node, Comprehension):
         local = set(bound_names(generator.target for generator in node.generators))
         outside = [node.generators[0].iter]
     else:
@@ -450,7 +452,7 @@ class _Copier(ast.NodeTransformer):
         self._level = len(module.file.parts)
 
     def generic_visit(self, node: ast.AST) -> ast.AST:
-        if isinstance(node, _Definition):
+        if isinstance(node, Definition):
             node.body = [
                 statement
                 for statement in node.body
@@ -486,7 +488,7 @@ class _Copier(ast.NodeTransformer):
 def _sorted_imports(statements: list[ast.stmt]) -> list[ast.stmt]:
     """Sort adjacent imports by the name that they bind, because formatters reorder them."""
     result: list[ast.stmt] = []
-    for are_imports, group in groupby(statements, lambda statement: isinstance(statement, _Import)):
+    for are_imports, group in groupby(statements, lambda statement: isinstance(statement, Import)):
         adjacent = list(group)
         if are_imports:
             adjacent.sort(key=lambda statement: list(bound_names([statement])))

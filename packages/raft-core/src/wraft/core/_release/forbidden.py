@@ -1,24 +1,50 @@
-"""The names that a State must not use, and what to use instead. See `names` for the targets."""
+"""The names that a State must not use, and what to use instead. See `names` for the targets.
+
+`_protection.clocks` has the clocks and the sources of random numbers.
+"""
 
 from collections.abc import Iterable
 from typing import Final, NamedTuple
+
+from wraft.core._protection.clocks import Source
 
 _CLOCK: Final = (
     "{state} uses {name}, which differs between members. Give the command `context: Context` as "
     "its first parameter, and use `context.now` (Unix seconds)"
 )
-DATE: Final = f"{_CLOCK}, as in `datetime.fromtimestamp(context.now, UTC)`, or its `.date()`"
-ZONE: Final = (
+_DATE: Final = f"{_CLOCK}, as in `datetime.fromtimestamp(context.now, UTC)`, or its `.date()`"
+_ZONE: Final = (
     "{state} uses {name} without a time zone, and each member may have another. Write "
     "`datetime.fromtimestamp(context.now, UTC)`, and give your other datetimes the zone UTC too"
 )
-RANDOM: Final = (
+_RANDOM: Final = (
     "{state} uses {name}, which differs between members. Give the command `context: Context` as "
     "its first parameter, and use `context.random`"
 )
 _ID: Final = (
     "{state} uses {name}, which differs between members. Give the command the parameter "
     "`id: str = NEW_ID` instead, or pass it a secret as an argument"
+)
+_UUID: Final = (
+    "{state} uses {name}, which differs between members. Give the command the parameter "
+    "`id: UUID = NEW_ID` or `id: str = NEW_ID` instead, with NEW_ID from wraft.core"
+)
+CLOCKS: Final = {
+    Source.CLOCK: _CLOCK,
+    Source.DATE: _DATE,
+    Source.ZONE: _ZONE,
+    Source.RANDOM: _RANDOM,
+    Source.ID: _ID,
+    Source.UUID: _UUID,
+}
+MODULE: Final = (
+    "{state} uses the module {name} as a value, which hides whether it reads a clock or draws "
+    "random numbers. Name its functions directly. In a command, take `context: Context` as the "
+    "first parameter, and use `context.now` (Unix seconds) or `context.random`"
+)
+UNKNOWN_SYNTAX: Final = (
+    "{state} uses syntax that this version of WRaft cannot check ({name}). Write it another way, "
+    "or upgrade WRaft"
 )
 DEFAULT: Final = (
     "{state} uses {name} in a default, but all members must start from the same data. Give it "
@@ -62,29 +88,6 @@ def _names(module: str, names: str) -> list[str]:
     return [f"{module}.{name}" for name in names.split()]
 
 
-_CLOCKS: Final = [
-    f"{clock}{unit}"
-    for clock in _names(
-        "time", "time monotonic perf_counter process_time thread_time clock_gettime"
-    )
-    for unit in ("", "_ns")
-]
-_DATES: Final = [
-    *_names("datetime", "datetime.now datetime.utcnow datetime.today date.today"),
-    *("django.utils.timezone.now", "arrow.now", "arrow.utcnow", "pendulum.now"),
-]
-_IDS: Final = [
-    *_names("uuid", "uuid1 uuid4 uuid6 uuid7"),
-    *_names("secrets", "token_bytes token_hex token_urlsafe"),
-    "os.urandom",
-]
-_RANDOMS: Final = [
-    *_names("random", "random choice choices randint randrange sample shuffle uniform gauss"),
-    *_names("random", "getrandbits randbytes normalvariate expovariate triangular SystemRandom"),
-    *_names("random", "betavariate binomialvariate gammavariate lognormvariate paretovariate"),
-    *_names("random", "vonmisesvariate weibullvariate"),
-    *_names("secrets", "choice randbelow randbits SystemRandom"),
-]
 _EFFECTS: Final = [
     *("sqlite3.connect", "shelve.open", "dbm.open", "psycopg.connect", "psycopg2.connect"),
     *("pymysql.connect", "sqlalchemy.create_engine", "pymongo.MongoClient", "redis.Redis"),
@@ -96,10 +99,6 @@ _EFFECTS: Final = [
     *_names("prometheus_client", "Counter Gauge Histogram Summary"),
 ]
 _MESSAGES: Final = {
-    **dict.fromkeys(_CLOCKS, _CLOCK),
-    **dict.fromkeys(_DATES, DATE),
-    **dict.fromkeys(_IDS, _ID),
-    **dict.fromkeys(_RANDOMS, RANDOM),
     **dict.fromkeys(_EFFECTS, EFFECT),
     **dict.fromkeys(("wraft.web", "js", "pyodide", "pyscript"), _PAGE),
     "wraft.web.i18n": TRANSLATION,
@@ -129,7 +128,7 @@ class Rule(NamedTuple):
     @property
     def is_for_commands(self) -> bool:
         """Whether only the code that commands run must avoid it, and not all that is released."""
-        return self.message in (_CLOCK, DATE, _ID, RANDOM, EFFECT)
+        return self.message == EFFECT
 
 
 def rule_for(targets: Iterable[str]) -> Rule | None:

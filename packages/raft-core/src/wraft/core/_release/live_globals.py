@@ -13,7 +13,8 @@ from typing import Final
 
 from wraft.core._release.catalog import Copy
 from wraft.core._release.fingerprint import Code, module_of
-from wraft.core._values.structure import COLLECTIONS, SIMPLE, has_fields, parts_of
+from wraft.core._values.kinds import COLLECTIONS
+from wraft.core._values.structure import SIMPLE, has_fields, parts_of
 
 DIFFERS: Final = (
     "{name} is missing or different in the saved copy of the State, which has only the code that "

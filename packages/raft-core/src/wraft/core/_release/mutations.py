@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple, TypeAlias
 
 from wraft.core._release.names import Names, variables_in
+from wraft.core._release.nodes import Comprehension, element_of
 from wraft.core._release.syntax import Finding, is_command, is_entry_point, is_logging
 
 _QUERY: Final = (
@@ -316,17 +317,16 @@ class _Frame:
     def _targets(self, node: ast.expr) -> list[str]:
         return self._search.names.resolve(self._function.path, node, self._variables)
 
-    def _comprehension(
-        self, node: ast.ListComp | ast.SetComp | ast.GeneratorExp | ast.DictComp
-    ) -> _Value:
+    def _comprehension(self, node: Comprehension) -> _Value:
         outer = self._variables
         self._variables = dict.fromkeys(variables_in(node), _COPY) | outer
         for generator in node.generators:
             self._iterate(generator.target, generator.iter)
             self.run(generator.ifs)
-        item = self._value(node.value if isinstance(node, ast.DictComp) else node.elt)
+        element, is_unpacked = element_of(node)
+        item = self._value(element)
         self._variables = outer
-        return _wrapped(item)
+        return _shallow_copy(item) if is_unpacked else _wrapped(item)
 
     def _attribute(self, node: ast.Attribute) -> _Value:
         owner = self._value(node.value)

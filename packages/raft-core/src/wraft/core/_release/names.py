@@ -8,6 +8,7 @@ import ast
 from collections.abc import Container, Iterator, Mapping
 
 from wraft.core._release.fingerprint import bound_names, module_of
+from wraft.core._release.nodes import Function
 
 
 class Names:
@@ -77,7 +78,7 @@ def variables_in(node: ast.AST) -> set[str]:
     """Return the local names of a function, lambda or comprehension. Other nodes have none."""
     if generators := getattr(node, "generators", None):
         return set(bound_names(generator.target for generator in generators))
-    if not isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.Lambda):
+    if not isinstance(node, Function):
         return set()
     names = set(bound_names(ast.iter_child_nodes(node)))
     for child in ast.walk(node):

@@ -6,6 +6,7 @@ because the log that it wrote needs it.
 
 import ast
 import inspect
+import logging
 import sys
 from collections.abc import Iterable, Iterator
 from functools import cache
@@ -13,17 +14,21 @@ from typing import Final
 
 from wraft.core._commands import Problem, invalid_state, state_problems
 from wraft.core._files.sources import RELEASES, is_in_archive, sources_of
-from wraft.core._release.catalog import releases_of
+from wraft.core._release.catalog import Releases, releases_of
 from wraft.core._release.fingerprint import Code, module_of
-from wraft.core._release.forbidden import TRANSLATION
+from wraft.core._release.forbidden import TRANSLATION, UNKNOWN_SYNTAX
 from wraft.core._release.live_globals import DIFFERS, differing_global
 from wraft.core._release.mutations import find_changed_globals, find_modifying_queries
 from wraft.core._release.names import Names
+from wraft.core._release.nodes import unknown_nodes
 from wraft.core._release.side_effects import find_effects
+from wraft.core._release.stored_data import stored_data_problems
 from wraft.core._release.syntax import Finding
 from wraft.core._release.uses import find_uses
 from wraft.core.errors import InvalidState
 from wraft.core.interfaces import SnapshotState, State
+
+_log = logging.getLogger("wraft.core")
 
 _ARCHIVE: Final = (
     "{state} is imported from an archive, where edits to it are not detected and could rewrite its "
@@ -45,29 +50,45 @@ _CHANGED: Final = (
 def check_state(state: State, *, is_draft: bool = False, may_have_data: bool = False) -> None:
     """Check the State with which a member starts.
 
+    Unless it is a draft or under test, its code may already have data. Tolerated problems are then
+    only logged, and noted in `Releases.objection`.
+
     :param is_draft: skip the rules that only releases need
     :param may_have_data: accept values other than the defaults, as a test may start with
     :raises InvalidState: it lists all problems
     """
     kind = type(state)
     problems = state_problems(state, may_have_data=may_have_data)
-    is_draft = is_draft or releases_of(kind).is_draft
-    in_code = _code_problems(kind, is_draft=is_draft)
+    releases = releases_of(kind)
+    is_draft = is_draft or releases.is_draft
+    is_test = may_have_data or releases.is_under_test
     # A default that reads a clock has two symptoms, but only one remedy.
     places = {problem.locate() for problem in problems if problem.name}
+    in_code = _code_problems(kind, is_draft=is_draft)
     problems += [problem for problem in in_code if problem.locate() not in places]
+    problems += stored_data_problems(kind)
     if problems:
-        raise invalid_state(kind, problems) if is_draft else refusal(kind, problems)
+        error = invalid_state(kind, problems) if is_draft else refusal(kind, problems)
+        is_new = is_draft or (is_test and not releases.is_saved)
+        if is_new or not all(problem.is_tolerated for problem in problems):
+            raise error
+        if not releases.objection:
+            releases.objection = str(error)
+            _log.warning("%s\nOnly code that is released or already has data may keep this", error)
     # A test keeps no data, and may patch a constant.
-    if not (is_draft or may_have_data or releases_of(kind).is_under_test):
+    if not (is_draft or is_test):
         _check_deployment(kind)
 
 
-def release_problems(kind: type, code: Code) -> Iterator[Problem]:
-    """Yield the reasons why a saved copy of this code would evidently not work like it."""
+def release_problems(releases: Releases, kind: type, code: Code) -> list[Problem]:
+    """Return the reasons why this code must not be released, or stay the latest release."""
     names = Names(code.files)
-    yield from _start_problems(kind, names, is_draft=False)
-    yield from _located(kind, find_changed_globals(names, kind.__name__))
+    problems = [
+        *_start_problems(kind, names, is_draft=False),
+        *_located(kind, find_changed_globals(names, kind.__name__)),
+        *stored_data_problems(kind),
+    ]
+    return [problem for problem in problems if not (problem.is_tolerated and releases.is_released)]
 
 
 def refusal(kind: type, problems: Iterable[Problem]) -> InvalidState:
@@ -91,6 +112,7 @@ def _code_problems(kind: type, *, is_draft: bool) -> list[Problem]:
 
 def _start_problems(kind: type, names: Names, *, is_draft: bool) -> Iterator[Problem]:
     name, has_snapshot = kind.__name__, issubclass(kind, SnapshotState)
+    yield from _located(kind, _find_unknown_syntax(names))
     yield from _located(kind, find_effects(names, name))
     yield from _located(kind, find_modifying_queries(names, name, has_snapshot=has_snapshot))
     uses = find_uses(names, functions_may_read=has_snapshot)
@@ -105,6 +127,14 @@ def _start_problems(kind: type, names: Names, *, is_draft: bool) -> Iterator[Pro
         yield Problem(kind, "__init__", f"{message}. Give it a default")
     except NameError, ValueError:
         pass  # It has no signature, or an annotation that is reported elsewhere.
+
+
+def _find_unknown_syntax(names: Names) -> Iterator[Finding]:
+    for path, tree in names.trees.items():
+        for statement in tree.body:
+            for node in unknown_nodes(statement):
+                name = type(node).__name__
+                yield Finding(path, statement, node, name, UNKNOWN_SYNTAX, is_tolerated=True)
 
 
 # --- code that does not run as its fingerprint says -----------------------------------------------
@@ -159,7 +189,7 @@ def _files_with_assertions(code: Code) -> list[str]:
 def _located(kind: type, findings: Iterable[Finding]) -> Iterator[Problem]:
     for finding in sorted(findings, key=lambda finding: (finding.path, _line_of(finding.node))):
         message = finding.message.format(state=kind.__name__, name=finding.name)
-        yield Problem(kind, "", message, _place_of(kind, finding))
+        yield Problem(kind, "", message, _place_of(kind, finding), finding.is_tolerated)
 
 
 def _place_of(kind: type, finding: Finding) -> str:

@@ -11,20 +11,15 @@ search misses, `StateChecks` and the comparison of digests find at run time.
 import ast
 from collections import defaultdict
 from collections.abc import Iterator
+from math import inf
 from random import Random
 from typing import Final, NamedTuple
 
 from wraft.core._context import Context
+from wraft.core._protection.clocks import Clock, Source, clock_named
 from wraft.core._release import forbidden
 from wraft.core._release.names import Names, variables_in
 from wraft.core._release.syntax import Finding, is_entry_point, is_logging
-
-_IMPLICIT: Final = {
-    **dict.fromkeys(["time.gmtime", "time.localtime", "time.ctime", "time.asctime"], 0),
-    "random.Random": 0,
-    "time.strftime": 1,
-}
-"""Functions that fall back on the clock or on entropy if they get only this many arguments."""
 
 _AMBIGUOUS: Final = frozenset(
     name for kind in (list, dict, set, str, Random, Context) for name in dir(kind)
@@ -56,6 +51,8 @@ class _EffectSearch:
         self._factories: defaultdict[str, dict[str, tuple[int, _Place]]] = defaultdict(dict)
         """For each class, the position and the default of each field that has a factory."""
         self._state = state
+        self._defined: set[str] = set()
+        """The names of the author's functions and methods."""
         for path, tree in names.trees.items():
             for statement in tree.body:
                 self._register(_Place(path, statement, statement))
@@ -64,6 +61,7 @@ class _EffectSearch:
         """Note when a statement runs: always, or only if a command calls it."""
         match place.node:
             case ast.FunctionDef(name) as function:
+                self._defined.add(name)
                 is_implicit = name.startswith("__") and name.endswith("__")
                 if is_entry_point(function) or (is_implicit and name not in _FOR_DISPLAY):
                     self._pending.append(place)
@@ -93,24 +91,27 @@ class _EffectSearch:
             return
         variables = variables | variables_in(node)
         targets = self._names.resolve(place.path, node, variables)
-        if (rule := forbidden.rule_for(targets)) and rule.is_for_commands:
-            yield Finding(place.path, place.statement, node, rule.name, self._advice(place, rule))
+        if finding := self._check(place, node, targets):
+            yield finding
             return
+        if targets and not any(target.startswith(".") for target in targets):
+            return  # The module in `time.sleep` is not used as a value.
+        skipped = [getattr(node, "annotation", None), getattr(node, "returns", None)]
         if isinstance(node, ast.Call):
             callees = self._names.resolve(place.path, node.func, variables)
             if "sqlite3.connect" in callees and _is_in_memory(node):
                 return
             for callee in callees or [ast.unparse(node.func)]:
                 self._note_construction(node, callee)
-            for callee in callees or [""]:
-                yield from self._check_arguments(place, node, callee)
+            if wrong := self._check_call(place, node, callees):
+                yield wrong
+            if wrong or (callees and not any(callee.startswith(".") for callee in callees)):
+                skipped.append(node.func)
         elif isinstance(node, ast.Name | ast.Attribute):
             self._follow(place, node, targets)
-        for field, value in ast.iter_fields(node):
-            if field not in ("annotation", "returns"):
-                for child in value if isinstance(value, list) else [value]:
-                    if isinstance(child, ast.AST):
-                        yield from self._visit(place, child, variables)
+        for child in ast.iter_child_nodes(node):
+            if child not in skipped:
+                yield from self._visit(place, child, variables)
 
     def _follow(self, place: _Place, node: ast.Name | ast.Attribute, targets: list[str]) -> None:
         """Search the functions that a name stands for. If in doubt, leave them out."""
@@ -134,23 +135,45 @@ class _EffectSearch:
         for function in meant:
             self._functions[name].remove(function)
 
-    def _check_arguments(self, place: _Place, call: ast.Call, target: str) -> Iterator[Finding]:
-        if target.startswith("datetime.") and _uses_local_time(call):
-            yield Finding(place.path, place.statement, call, target, forbidden.ZONE)
+    def _check_call(self, place: _Place, call: ast.Call, callees: list[str]) -> Finding | None:
         is_unpacked = any(isinstance(argument, ast.Starred) for argument in call.args)
-        if len(call.args) + len(call.keywords) == _IMPLICIT.get(target) and not is_unpacked:
-            message = forbidden.RANDOM if target.startswith("random.") else forbidden.DATE
-            yield Finding(place.path, place.statement, call, target, message)
+        count = inf if is_unpacked else len(call.args) + len(call.keywords)
+        if finding := self._check(place, call.func, callees, count):
+            return finding
         if _writes_a_file(call) and "open" not in self._functions:
-            yield Finding(place.path, place.statement, call, "a file", forbidden.EFFECT)
+            return Finding(place.path, place.statement, call, "a file", forbidden.EFFECT)
+        # Any `datetime`, and any alias of the class, has these methods too.
+        name = getattr(call.func, "attr", None)
+        if name not in self._defined and (
+            finding := self._check(place, call.func, [f"datetime.datetime.{name}"], count)
+        ):
+            return finding._replace(name=f".{name}()", is_tolerated=True)
+        return None
 
-    def _advice(self, place: _Place, rule: forbidden.Rule) -> str:
-        if rule.message == forbidden.EFFECT:
-            return rule.message
+    def _check(
+        self, place: _Place, node: ast.AST, targets: list[str], arguments: float | None = None
+    ) -> Finding | None:
+        """Return what is wrong with a name.
+
+        :param arguments: how many it is called with, or None if it is used as a value
+        """
+        if (rule := forbidden.rule_for(targets)) and rule.is_for_commands:
+            return Finding(place.path, place.statement, node, rule.name, rule.message)
+        for target in targets:
+            if clock := clock_named(target, arguments or 0):
+                is_guess = arguments is None and clock.max_arguments < inf
+                message = self._advice(place, clock) if "." in target else forbidden.MODULE
+                is_tolerated = clock.is_tolerated or is_guess
+                return Finding(place.path, place.statement, node, target, message, is_tolerated)
+        return None
+
+    def _advice(self, place: _Place, clock: Clock) -> str:
+        if clock.source is Source.ZONE:
+            return forbidden.CLOCKS[clock.source]
         if getattr(place.node, "name", "").startswith("migrate"):
             return forbidden.MIGRATION
         is_default = isinstance(place.node, ast.AnnAssign) and _class_of(place) == self._state
-        return forbidden.DEFAULT if is_default else rule.message
+        return forbidden.DEFAULT if is_default else forbidden.CLOCKS[clock.source]
 
     def _note_construction(self, call: ast.Call, callee: str) -> None:
         """A command that creates an object runs the factories of the fields that it omits."""
@@ -177,13 +200,6 @@ def _is_in_memory(call: ast.Call) -> bool:
     return any(
         isinstance(node, ast.Constant) and node.value == ":memory:" for node in ast.walk(call)
     )
-
-
-def _uses_local_time(call: ast.Call) -> bool:
-    match call:
-        case ast.Call(ast.Attribute(attr="fromtimestamp"), [argument], []):
-            return not isinstance(argument, ast.Starred)
-    return False
 
 
 def _writes_a_file(call: ast.Call) -> bool:

@@ -22,6 +22,8 @@ class Finding(NamedTuple):
     name: str
     message: str
     """A template with the fields `state` and `name`."""
+    is_tolerated: bool = False
+    """See `Problem.is_tolerated`."""
 
 
 def is_command(function: ast.FunctionDef) -> bool:

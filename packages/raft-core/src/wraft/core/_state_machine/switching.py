@@ -10,7 +10,7 @@ from typing import Any, Final
 import msgspec
 
 from wraft.core._commands import Outcome
-from wraft.core._protection import Wrapper, private_copy
+from wraft.core._protection import Mirror, Wrapper, private_copy
 from wraft.core._release import DROPPED, Runtime, releases_of, runtime_of
 from wraft.core._state_machine.observers import Observers
 from wraft.core._state_machine.program import Program, unsupported_command
@@ -78,6 +78,12 @@ class Programs:
     def readable(self) -> Program:
         """The program whose state is up to date without another migration."""
         return self.active if self.is_lazy else self.own
+
+    @property
+    def mirrors(self) -> list[Mirror]:
+        """The mirrors that readers may hold."""
+        mirrors = dict.fromkeys([self.own.mirror, self.active.mirror])
+        return [mirror for mirror in mirrors if mirror is not None]
 
     @property
     def runtime(self) -> Runtime:

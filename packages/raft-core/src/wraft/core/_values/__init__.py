@@ -4,7 +4,8 @@ This is the toolbox of `_commands`, `_protection`, `_release` and `_state_machin
 import its modules directly. It knows neither commands nor the log. The rest of the core needs only
 the names below.
 
-- `annotations` and `structure` walk a type and a value.
+- `kinds` lists the types that can be stored. `annotations` and `structure` walk a type and a value,
+  and `hints` an annotation that msgspec has not accepted yet.
 - `equality` defines when two values are equal, and `digest` is the matching hash.
 - `copying` and `repair` make an equal value, either anew or in place.
 - `serializer` saves a State. `coercions` and `exact_types` check that a value survives

@@ -2,28 +2,36 @@
 
 from collections.abc import Sequence
 from functools import cache
-from typing import Any, Final, TypeAlias, get_origin
+from typing import Any, Final, get_origin
 
 import msgspec
 from msgspec import inspect
 from msgspec.structs import astuple
 
+from wraft.core._values.hints import require_supported
+from wraft.core._values.kinds import HasFields
 from wraft.core._wire.decoding import type_info
 
 IMPORT_ADVICE: Final = (
     "define or import its types at the top level of the module, and not under TYPE_CHECKING"
 )
 
-HasFields: TypeAlias = (
-    inspect.StructType | inspect.DataclassType | inspect.TypedDictType | inspect.NamedTupleType
-)
+
+@cache
+def checked_type(hint: Any) -> inspect.Type:
+    """Like `type_info`, for an author's annotation.
+
+    :raises TypeError, NameError: it cannot be stored or sent
+    """
+    require_supported(hint)
+    return type_info(hint)
 
 
 @cache
 def type_or_any(kind: Any) -> inspect.Type:
-    """Like `type_info`, but treat an annotation that msgspec does not support as `Any`."""
+    """Like `checked_type`, but treat an annotation that msgspec does not support as `Any`."""
     try:
-        return type_info(kind)
+        return checked_type(kind)
     except TypeError, NameError:  # A State with its own `snapshot` may have any annotations.
         return inspect.AnyType()
 

@@ -13,7 +13,7 @@ from msgspec import inspect
 
 from wraft.core._values.annotations import types_in
 from wraft.core._values.equality import PARSED
-from wraft.core._values.structure import COLLECTIONS
+from wraft.core._values.kinds import COLLECTIONS
 
 _INTERCHANGEABLE: Final = (
     ({list, tuple}, (list, tuple, set, frozenset)),

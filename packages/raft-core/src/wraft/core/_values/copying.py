@@ -19,6 +19,7 @@ from msgspec import Struct
 
 from wraft.core._concurrency.progress_meter import long_step
 from wraft.core._values.cycles import encode
+from wraft.core._values.kinds import ARRAYS, MAPPINGS
 from wraft.core._values.structure import (
     SIMPLE,
     field_names,
@@ -90,22 +91,22 @@ def metered[T](items: Collection[T], on_progress: Callable[[], None]) -> Iterato
 
 def _copy_each(items: list[Any], on_progress: Callable[[], None]) -> list[Any]:
     """Return copies, or `items` itself if they are all immutable."""
-    kinds = set(map(type, items))
+    kinds: set[Any] = set(map(type, items))
     if kinds <= SIMPLE or all(map(is_atomic, kinds)):
         return items
     if len(kinds) > 1:
         by_kind = {kind: iter(_copy_each(of_class(kind, items), on_progress)) for kind in kinds}
         return [next(by_kind[type(item)]) for item in items]
     (kind,) = kinds
-    if kind in (list, tuple, set, frozenset):
+    if kind in ARRAYS:
         parts = _copy_parts(items, on_progress)
         return list(map(kind, map(islice, repeat(parts), map(len, items))))
-    if kind is dict:
-        values = chain.from_iterable(map(dict.values, items))
+    if kind in MAPPINGS:
+        values = chain.from_iterable(map(kind.values, items))
         if sum(map(len, items)) < _LONG and SIMPLE.issuperset(map(type, values)):
-            return list(map(dict.copy, items))
-        parts = _copy_parts(map(dict.values, items), on_progress)
-        return [dict(zip(item, parts, strict=False)) for item in items]
+            return list(map(kind.copy, items))
+        parts = _copy_parts(map(kind.values, items), on_progress)
+        return [kind(zip(item, parts, strict=False)) for item in items]
     if has_only_fields(kind, items):
         return _copy_columns(kind, items, on_progress)
     return [_copy_other(item, on_progress) for item in items]

@@ -149,7 +149,10 @@ def _columns(
 
 
 def _split_classes(kind: inspect.Type) -> tuple[type, ...]:
-    """Return the classes of the values of this type, if `_columns` splits them."""
+    """Return the classes of the values of this type, if `_columns` splits them.
+
+    Any other type is hashed whole. Members compare and store digests, so this list cannot grow.
+    """
     match kind:
         case inspect.StructType() | inspect.DataclassType():
             return (get_origin(kind.cls) or kind.cls,)

@@ -32,9 +32,9 @@ from msgspec.structs import astuple
 from wraft.core._concurrency.progress_meter import ProgressMeter
 from wraft.core._values.cycles import encode
 from wraft.core._values.isolation import isolated
+from wraft.core._values.kinds import COLLECTIONS, MAPPINGS
 from wraft.core._values.nesting import is_too_nested
 from wraft.core._values.structure import (
-    COLLECTIONS,
     SIMPLE,
     columns_of,
     field_names,
@@ -192,7 +192,7 @@ class _Column(NamedTuple):
             ends = list(accumulate(map(len, self.lefts), initial=0))
             owner = bisect_right(ends, place) - 1
             key, parent = place - ends[owner], self.lefts[owner]
-            key = list(parent)[key] if isinstance(parent, dict) else key
+            key = list(parent)[key] if isinstance(parent, MAPPINGS) else key
             return label.format(self.name(owner), _short(key))
 
         return _Column(list(lefts), list(rights), name, self.hook)
@@ -221,7 +221,7 @@ def _split(column: _Column, *, is_simple: bool) -> list[_Column]:
 
 def _other_type(column: _Column) -> Difference:
     kind, other = type(column.lefts[0]), type(column.rights[0])
-    if not (has_fields(kind) or issubclass(kind, dict | list | tuple)):
+    if not (has_fields(kind) or issubclass(kind, (*MAPPINGS, list, tuple))):
         return column._replace(hook=None).differs_at(0)
     found = Difference(f"{column.name(0)} is a {kind.__name__}, but a {other.__name__}")
     if not has_fields(other):
@@ -306,7 +306,7 @@ def _compare_items(
         yield column.differs_at(
             next(n for n, left in enumerate(lefts) if len(left) != len(rights[n]))
         )
-    elif issubclass(kind, dict):
+    elif issubclass(kind, MAPPINGS):
         keys, values = columns_of(kind, lefts)
         other_keys, other_values = columns_of(other_kind, rights)
         yield column.items(values, other_values, "{}[{}]")
@@ -444,7 +444,7 @@ def _canonical(value: Any, meter: ProgressMeter, depth: int = 0) -> object:  # n
         ]
     if isinstance(value, (list, tuple)):
         return _each(value, meter, depth + 1)
-    if isinstance(value, dict):
+    if isinstance(value, dict):  # Stored digests have a frozendict as `_encode` writes it.
         return _each(list(value), meter, depth + 1), _each(list(value.values()), meter, depth + 1)
     if isinstance(value, (set, frozenset)):
         if _EXACT.issuperset(map(type, value)):

@@ -9,8 +9,7 @@ check can be prepared once, and then run on a column of values (`structure`).
 import re
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
-from datetime import UTC, date, datetime, time, timedelta
-from decimal import Decimal
+from datetime import UTC, datetime, time
 from enum import Enum
 from functools import cache
 from inspect import getattr_static
@@ -19,12 +18,12 @@ from operator import attrgetter, ge, gt, itemgetter, le, lt
 from sys import getrefcount
 from types import MemberDescriptorType, NoneType
 from typing import Any, Final, TypeAlias, get_origin
-from uuid import UUID
 
 from msgspec import Struct, UnsetType, inspect
 
 from wraft.core._concurrency.progress_meter import ProgressMeter
-from wraft.core._values.annotations import HasFields, is_array, may_be_unset, members_of
+from wraft.core._values.annotations import is_array, may_be_unset, members_of
+from wraft.core._values.kinds import HasFields, MappingType, Shape, kind_of
 from wraft.core._values.structure import HELD_ONCE, SIMPLE, is_mutable, of_class
 from wraft.core._wire.decoding import type_info
 
@@ -36,24 +35,8 @@ _BATCH: Final = 1000
 _MIN_COLUMN: Final = 8
 """Fewer objects, as in most arguments and results, are faster to check one by one."""
 
-_SCALARS: Final[dict[type, type]] = {
-    inspect.NoneType: NoneType,
-    inspect.BoolType: bool,
-    inspect.IntType: int,
-    inspect.FloatType: float,
-    inspect.StrType: str,
-    inspect.BytesType: bytes,
-    inspect.DateType: date,
-    inspect.TimeDeltaType: timedelta,
-    inspect.DecimalType: Decimal,
-    inspect.UUIDType: UUID,
-}
-_COLLECTIONS: Final[dict[type, type]] = {
-    inspect.ListType: list,
-    inspect.VarTupleType: tuple,
-    inspect.SetType: set,
-    inspect.FrozenSetType: frozenset,
-}
+_NOT_PLAIN: Final = (bytearray, memoryview)
+"""The scalars that are mutable, or may be a view of something mutable."""
 _CONSTRAINTS: Final[dict[str, Callable[[Any, Any], object]]] = {
     "gt": gt,
     "ge": ge,
@@ -165,12 +148,12 @@ class _Shapes:
     def _checks(self, node: inspect.Type) -> Iterable[tuple[type, _Check | None]]:
         if isinstance(node, HasFields):
             return self._record(node)
-        if isinstance(node, inspect.DictType):
-            return [(dict, _check_dict(self.of(node.key_type), self.of(node.value_type)))]
+        kind = kind_of(node).cls
+        if isinstance(node, MappingType):
+            return [(kind, _check_mapping(kind, self.of(node.key_type), self.of(node.value_type)))]
         if isinstance(node, inspect.TupleType):
             return [(tuple, _check_tuple([self.of(item) for item in node.item_types]))]
         if isinstance(node, inspect.CollectionType):
-            kind = _COLLECTIONS[type(node)]
             return [(kind, _check_items(kind, self.of(node.item_type)))]
         return _scalar_checks(node)
 
@@ -211,10 +194,9 @@ def _has_hooks(kind: Any, node: HasFields) -> bool:
 
 
 def _scalar_checks(node: inspect.Type) -> Iterator[tuple[type, _Check | None]]:
-    if type(node) in _SCALARS:
-        yield _SCALARS[type(node)], None
-    elif isinstance(node, inspect.DateTimeType | inspect.TimeType):
-        yield datetime if isinstance(node, inspect.DateTimeType) else time, _check_zone
+    shape, cls, _ = kind_of(node)
+    if shape is Shape.SCALAR and cls and cls not in _NOT_PLAIN:
+        yield cls, _check_zone if cls in (datetime, time) else None
     elif isinstance(node, inspect.LiteralType):
         for kind in set(map(type, node.values)):
             yield (
@@ -324,12 +306,14 @@ def _check_typed_dict(shapes: dict[str, _Shape], required: set[str]) -> _Check:
     return check
 
 
-def _check_dict(keys: _Shape, items: _Shape) -> _Check:
+def _check_mapping(kind: Any, keys: _Shape, items: _Shape) -> _Check:
+    mutable = is_mutable(kind)
+
     def check(values: list[Any], walk: _Walk | None, depth: int) -> None:
         if walk:
-            walk.visit(values, mutable=True)
+            walk.visit(values, mutable=mutable)
         _check_column(chain(*values), keys, walk, depth)
-        _check_column(chain(*map(dict.values, values)), items, walk, depth)
+        _check_column(chain(*map(kind.values, values)), items, walk, depth)
 
     return check
 
@@ -358,4 +342,4 @@ def _check_tuple(shapes: list[_Shape]) -> _Check:
 _ANY: Final[_Shape] = dict.fromkeys(SIMPLE)
 """What decodes to the same type without an annotation."""
 _ANY[list] = _check_items(list, _ANY)
-_ANY[dict] = _check_dict(_ANY, _ANY)
+_ANY[dict] = _check_mapping(dict, _ANY, _ANY)

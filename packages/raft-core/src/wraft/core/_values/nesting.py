@@ -9,8 +9,8 @@ from typing import Any, Final, NamedTuple, Protocol
 
 from wraft.core._concurrency.progress_meter import ProgressMeter, long_step
 from wraft.core._values.annotations import type_or_any
+from wraft.core._values.kinds import COLLECTIONS
 from wraft.core._values.structure import (
-    COLLECTIONS,
     SIMPLE,
     columns_of,
     has_fields,

@@ -26,6 +26,7 @@ from uuid import UUID
 from wraft.core._concurrency.progress_meter import ProgressMeter, long_step
 from wraft.core._values.copying import copy_of, metered, shallow_copier
 from wraft.core._values.cycles import encode
+from wraft.core._values.kinds import COLLECTIONS, MAPPINGS
 from wraft.core._values.structure import (
     HELD_ONCE,
     SIMPLE,
@@ -181,7 +182,7 @@ class _Repair:
         kind = type(sources[0])
         if kind in (set, frozenset):
             return self._can_keep_sets(targets, sources)
-        if kind in (list, dict) or issubclass(kind, tuple):
+        if kind in COLLECTIONS or issubclass(kind, tuple):
             if not encode_alike and list(map(len, targets)) != list(map(len, sources)):
                 return False
         elif not (has_only_fields(kind, targets) and has_only_fields(kind, sources)):
@@ -285,6 +286,8 @@ def copy_graph(target: Any, source: Any, meter: ProgressMeter) -> None:
             new = kind() if kind in (list, dict) else shallow_copier(kind)(value)
         elif kind is tuple:
             new = tuple([copy(item) for item in value])
+        elif kind in MAPPINGS:
+            new = kind({key: copy(item) for key, item in value.items()})
         elif kind in (set, frozenset):
             new = value.copy()
         else:

@@ -20,7 +20,6 @@ from msgspec import DecodeError, Raw, ValidationError, inspect
 
 from wraft.core._concurrency.progress_meter import ProgressMeter
 from wraft.core._values.annotations import (
-    HasFields,
     is_array,
     may_be_unset,
     members_of,
@@ -29,6 +28,7 @@ from wraft.core._values.annotations import (
 )
 from wraft.core._values.coercions import is_flat
 from wraft.core._values.isolation import isolated
+from wraft.core._values.kinds import MAPPINGS, HasFields, MappingType
 from wraft.core._values.structure import field_setter, has_fields
 from wraft.core._wire.decoding import (
     DECODE_ERRORS,
@@ -251,12 +251,9 @@ class StateDecoder:
             except MemoryError:
                 raise  # Other members may succeed.
             except Exception as error:
-                hint = "It must be a static method"
-                if self._is_draft and not isinstance(error, TypeError):
-                    hint = "Remove any step that has already converted the data"
                 raise SchemaMismatch(
                     f"{self._name}.migrate(data, {written_by}) raised {error!r}: correct it. "
-                    f"{hint}. The stored data is unchanged"
+                    f"{self._hint_for(error)}The stored data is unchanged"
                 ) from error
             if stored is None:
                 raise SchemaMismatch(f"{self._name}.migrate must return the data")
@@ -274,6 +271,11 @@ class StateDecoder:
             )
             raise self.mismatch(_name(found), written_by, only_new=only_new)
         return stored
+
+    def _hint_for(self, error: Exception) -> str:
+        if isinstance(error, TypeError):
+            return "It must be a static method. "
+        return "Remove any step that has already converted the data. " if self._is_draft else ""
 
     def mismatch(self, error: str, written_by: int, *, only_new: bool = False) -> SchemaMismatch:
         """Return the exception for this mismatch, with advice on how to fix it.
@@ -318,16 +320,16 @@ def _restore_ints(value: Any, stored: Any, meter: ProgressMeter) -> Any:
         return stored if kind is float and type(stored) is int else value
     if len(stored) > _FEW and _encode_alike(value, stored, meter):
         return value
-    if kind is dict and isinstance(stored, dict):
+    if kind in MAPPINGS and isinstance(stored, dict):
         # Decoding may convert keys, or reorder those of a TypedDict, but never both.
         if value.keys() == stored.keys():
             stored = {key: stored[key] for key in value}
-        for key, item in zip(value, stored.values(), strict=False):
-            value[key] = _restore_ints(value[key], item, meter)
-    elif isinstance(value, list | tuple):
+        restored = map(_restore_ints, value.values(), stored.values(), repeat(meter))
+        return kind({**value, **dict(zip(value, restored, strict=False))})
+    if isinstance(value, list | tuple):
         items = [*map(_restore_ints, value, stored, repeat(meter)), *value[len(stored) :]]
         return getattr(kind, "_make", kind)(items)  # A NamedTuple has `_make`.
-    elif has_fields(kind):
+    if has_fields(kind):
         info: Any = type_info(kind)
         fields = fields_by_name(stored, info) or {}
         for field in info.fields:
@@ -400,9 +402,9 @@ def _differences(
 
 def _outer_level(data: Raw, kind: inspect.Type) -> Any:
     """Decode no more than the type has. An unknown field could hold keys whose hashes collide."""
-    members = members_of(kind)
+    has_keys = any(isinstance(member, MappingType) for member in members_of(kind))
     with suppress(DecodeError):
-        return (_decode_level if inspect.DictType in map(type, members) else _decode_fields)(data)
+        return (_decode_level if has_keys else _decode_fields)(data)
     return None
 
 
@@ -435,7 +437,7 @@ def _parts(stored: Any, kind: inspect.Type) -> Iterable[tuple[Any, inspect.Type]
     if isinstance(kind, inspect.UnionType):
         return [(stored, alternative) for alternative in kind.types]
     if isinstance(stored, dict):
-        if isinstance(kind, inspect.DictType):
+        if isinstance(kind, MappingType):
             unwrapped = (key.stored if isinstance(key, _AnyKey) else key for key in stored)
             keys = _each(unwrapped, kind.key_type)
             if keys:

@@ -1,6 +1,6 @@
 """What a State's values consist of, for all code that compares, copies or searches them.
 
-The *parts* of a value are the keys and values of a dict, the items of another collection, or the
+The *parts* of a value are the keys and values of a mapping, the items of an array or a set, or the
 fields of a Struct, a dataclass or an attrs class. Large States are processed in *columns*: the same
 part of many values of one class, which leaves most of the work to C.
 """
@@ -19,11 +19,11 @@ from typing import Any, Final
 from msgspec import Struct
 from msgspec.structs import force_setattr
 
+from wraft.core._values.kinds import ARRAYS, MAPPINGS
 from wraft.core.interfaces import SnapshotState
 
 SIMPLE: Final[frozenset[type]] = frozenset({str, int, float, bool, bytes, NoneType})
 """The classes without parts that are decoded as themselves, even without an annotation."""
-COLLECTIONS: Final = (dict, list, tuple, set, frozenset)
 
 HELD_ONCE: Final = max(map(getrefcount, [object()])) + 1
 """The reference count of an object that only its parent and the list of a search hold."""
@@ -43,10 +43,11 @@ def columns_of(
     :param names: selects the fields of a class; defaults to all of them
     :param hashed: whether to include the keys of dicts and the items of sets
     """
-    if issubclass(kind, dict):
-        items = chain.from_iterable(map(dict.values, values))
+    if issubclass(kind, MAPPINGS):
+        base = next(base for base in MAPPINGS if issubclass(kind, base))
+        items = chain.from_iterable(map(base.values, values))
         return [chain.from_iterable(values), items] if hashed else [items]
-    if issubclass(kind, COLLECTIONS if hashed else (list, tuple)):
+    if issubclass(kind, ARRAYS if hashed else (list, tuple)):
         return [chain.from_iterable(values)]
     if has_fields(kind):
         return [map(attrgetter(name), values) for name in (names or field_names)(kind)]
@@ -120,11 +121,17 @@ def is_mutable(kind: Any) -> bool:
     """Whether it matters if an object of this class is stored in two places."""
     if kind in SIMPLE or issubclass(kind, Enum | tuple | frozenset):
         return False
-    if issubclass(kind, Struct):
-        return bool(kind.__struct_fields__) and not kind.__struct_config__.frozen
-    if hasattr(kind, "__dataclass_params__"):
-        return bool(field_names(kind)) and not kind.__dataclass_params__.frozen
+    if issubclass(kind, Struct) or hasattr(kind, "__dataclass_params__"):
+        return bool(field_names(kind)) and not is_frozen(kind)
     return kind.__hash__ is None or is_ordinary_class(kind)
+
+
+def is_frozen(kind: Any) -> bool:
+    """Whether this is a Struct, a dataclass or a named tuple whose fields cannot be assigned."""
+    options = getattr(kind, "__struct_config__", None) or getattr(
+        kind, "__dataclass_params__", None
+    )
+    return bool(options.frozen) if options else issubclass(kind, tuple)
 
 
 def is_hashable(value: object) -> bool:

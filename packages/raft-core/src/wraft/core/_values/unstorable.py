@@ -7,44 +7,23 @@ holds the data, and these functions let it be measured, exported and passed on t
 
 from collections.abc import Callable, Collection, Iterable, Mapping
 from contextlib import suppress
-from datetime import date, datetime, time, timedelta
-from decimal import Decimal
 from itertools import repeat
 from typing import Any, Final, get_origin
-from uuid import UUID
 
 import msgspec
 from msgspec import UNSET, inspect
 
-from wraft.core._values.annotations import HasFields, is_array, members_of
+from wraft.core._values.annotations import is_array, members_of
 from wraft.core._values.coercions import ValueChanged
 from wraft.core._values.cycles import encode, require_acyclic
 from wraft.core._values.equality import difference
+from wraft.core._values.kinds import ARRAYS, MAPPINGS, HasFields, MappingType, Shape, kind_of
 from wraft.core._values.schema import StoredKey, as_key, fields_by_name
-from wraft.core._values.structure import field_names, is_mutable, parts_of
+from wraft.core._values.structure import SIMPLE, field_names, is_mutable, parts_of
 from wraft.core._wire.decoding import MsgpackDecoder
 
 ENCODE_ERRORS: Final = (TypeError, ValueError, OverflowError, AttributeError, RecursionError)
 _decode_builtins: Final = MsgpackDecoder(Any).decode
-
-_SCALARS: Final[dict[type, Any]] = {
-    inspect.FloatType: float,
-    inspect.ByteArrayType: bytearray,
-    inspect.DateTimeType: datetime,
-    inspect.DateType: date,
-    inspect.TimeType: time,
-    inspect.TimeDeltaType: timedelta,
-    inspect.DecimalType: Decimal,
-    inspect.UUIDType: UUID,
-}
-"""The types whose stored form needs converting."""
-_COLLECTIONS: Final[dict[type, Any]] = {
-    inspect.ListType: list,
-    inspect.SetType: set,
-    inspect.FrozenSetType: frozenset,
-    inspect.VarTupleType: tuple,
-    inspect.TupleType: tuple,
-}
 
 
 def unencodable_field(state: Any, name: str) -> str:
@@ -136,14 +115,11 @@ def _to_stored(value: Any, kind: inspect.Type, origins: Origins) -> Any:
     for member in members_of(kind):
         if isinstance(member, HasFields) and type(value) is _class_of(member):
             return _fields_to_stored(value, member, origins)
-        if isinstance(member, inspect.DictType) and type(value) is dict:
+        if isinstance(member, MappingType) and type(value) in MAPPINGS:
             keys = [as_key(to_stored(key, member.key_type, origins)) for key in value]
             items = [to_stored(item, member.value_type, origins) for item in value.values()]
             return _with_keys(value, keys, items)
-        if (
-            type(value) in _COLLECTIONS.values()
-            and (kinds := _item_types(value, member)) is not None
-        ):
+        if type(value) in ARRAYS and (kinds := _item_types(value, member)) is not None:
             return list(map(to_stored, value, kinds, repeat(origins)))
         if type(value) is _scalar_of(member):
             with suppress(*ENCODE_ERRORS):
@@ -172,15 +148,12 @@ def _from_stored(stored: Any, kind: inspect.Type, origins: Origins) -> Any:
     for member in members:
         if isinstance(member, HasFields) and (values := _stored_fields(stored, member)) is not None:
             return _fields_from_stored(values, member, origins)
-        if isinstance(member, inspect.DictType) and type(stored) is dict:
+        if isinstance(member, MappingType) and type(stored) in MAPPINGS:
             keys = [from_stored(key, member.key_type, origins) for key in stored]
             items = [from_stored(item, member.value_type, origins) for item in stored.values()]
-            return _with_keys(stored, keys, items)
-        if (
-            type(stored) in _COLLECTIONS.values()
-            and (kinds := _item_types(stored, member)) is not None
-        ):
-            return _COLLECTIONS[type(member)](map(from_stored, stored, kinds, repeat(origins)))
+            return kind_of(member).cls(_with_keys(stored, keys, items))
+        if type(stored) in ARRAYS and (kinds := _item_types(stored, member)) is not None:
+            return kind_of(member).cls(map(from_stored, stored, kinds, repeat(origins)))
     if type(stored) is int and inspect.IntType in map(type, members):
         return stored
     for scalar in filter(None, map(_scalar_of, members)):
@@ -224,7 +197,11 @@ def _class_of(kind: HasFields) -> Any:
 
 
 def _scalar_of(kind: inspect.Type) -> Any:
-    return kind.cls if isinstance(kind, inspect.EnumType) else _SCALARS.get(type(kind))
+    """Return the class of a scalar whose stored form needs converting, or None."""
+    shape, cls, _ = kind_of(kind)
+    if isinstance(kind, inspect.EnumType):
+        return kind.cls
+    return cls if shape is Shape.SCALAR and (cls is float or cls not in SIMPLE) else None
 
 
 def _with_keys(original: dict[Any, Any], keys: list[Any], items: list[Any]) -> dict[Any, Any]:

@@ -14,8 +14,8 @@ from typing import (
 import msgspec
 
 from wraft.core import (
-    OutcomeUnknown,
     RaftError,
+    ResultLost,
 )
 from wraft.core.errors import StateFailed
 from wraft.core.unstable import (
@@ -51,7 +51,7 @@ class Propose(Request[bytes], frozen=True):
         try:
             return to_json(result)
         except (TypeError, ValueError) as error:
-            raise OutcomeUnknown(
+            raise ResultLost(
                 f"the command was applied, but its result cannot be converted to JSON: {error}"
             ) from error
 
@@ -85,7 +85,7 @@ class RunQuery(Request[bytes], frozen=True):
     def authorize(self, caller: Caller) -> None:
         caller.check_read()
 
-    async def run(self, member: AnyMember, _caller: Caller) -> bytes:
+    async def run(self, member: AnyMember, caller: Caller) -> bytes:
         queries = member.client_server.queries
         assert queries is not None  # noqa: S101 - a member with a node has started its server
         if (method := queries.codec.queries.get(self.name)) is None:
@@ -97,7 +97,7 @@ class RunQuery(Request[bytes], frozen=True):
             query = queries.limit(self.name, lambda: _decode_json(kind, sent), sent)
         except msgspec.MsgspecError as error:
             raise NodeError(f"these are not the arguments of {self.name}: {error}") from error
-        data = await queries.read(query, self.timeout)
+        data = await queries.read(query, self.timeout, caller.id)
         return queries.limit(self.name, lambda: to_json(method.decode_result(data)))
 
 

@@ -474,10 +474,16 @@ class ServedClient:
             await self._budget.run(self._confirm_leader(node), self._turns)
         except RaftError as error:
             failure = error
-        while reads:
-            ask = reads[0].ask
+
+        async def answer(ask: Ask) -> None:
             await self._answer(ask.number, self._run_read(ask, failure))
+
+        queries = cast("Queries", self._server.queries)
+        while reads and not queries.is_guarded(reads[0].ask.method):
+            await answer(reads[0].ask)
             self._budget.release(reads.popleft().reserved)
+        if reads:  # Concurrently, so that they share a comparison.
+            await asyncio.gather(*(answer(read.ask) for read in reads))
 
     async def _run_read(self, ask: Ask, failure: RaftError | None) -> bytes:
         if ask.query:
@@ -485,7 +491,9 @@ class ServedClient:
         if failure is not None:
             raise failure.with_traceback(None)
         queries = cast("Queries", self._server.queries)
-        return queries.answer(ask, is_older=self._is_older) if ask.query else b""
+        if not ask.query:
+            return b""
+        return await queries.answer(ask, self.caller.id, is_older=self._is_older)
 
     async def _watch(self, node: Node[Any], ask: Ask) -> None:
         async def wait_for_change() -> bytes:

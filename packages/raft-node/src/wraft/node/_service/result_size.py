@@ -2,23 +2,17 @@
 
 from collections.abc import Iterable
 from contextlib import suppress
-from datetime import date, datetime, time, timedelta
-from decimal import Decimal
 from enum import Enum
 from itertools import chain
 from operator import attrgetter
-from types import NoneType
 from typing import Any, Final
-from uuid import UUID
 
 import msgspec
 
 from wraft.core import MsgpackDecoder
+from wraft.core.unstable import ARRAYS, MAPPINGS, Shape, classes_of
 
-_SCALARS: Final = frozenset(
-    {NoneType, bool, int, float, str, bytes, date, datetime, time, timedelta, Decimal, UUID}
-)
-_COLLECTIONS: Final = frozenset({list, tuple, set, frozenset})
+_SCALARS: Final = frozenset(classes_of(Shape.SCALAR))
 _MAX_DEPTH: Final = 100
 """Far below the depth that decoders accept."""
 
@@ -58,18 +52,18 @@ def _has_few_values(result: object, limit: int) -> bool:
     while columns:
         values, depth = columns.pop()
         column = [*values]
-        kinds = {*map(type, column)}
+        kinds: set[Any] = {*map(type, column)}
         for kind in kinds - _SCALARS:
             same: list[Any] = column
             if len(kinds) > 1:
                 same = [item for item in column if type(item) is kind]
             parts: list[Iterable[Any]]
-            if kind in _COLLECTIONS:
+            if kind in ARRAYS:
                 count += sum(map(len, same))
                 parts = [chain.from_iterable(same)]
-            elif kind is dict:
+            elif kind in MAPPINGS:
                 count += 2 * sum(map(len, same))
-                parts = [chain.from_iterable(same), chain.from_iterable(map(dict.values, same))]
+                parts = [chain.from_iterable(same), chain.from_iterable(map(kind.values, same))]
             elif issubclass(kind, Enum):
                 parts = [map(attrgetter("_value_"), same)]
             elif issubclass(kind, msgspec.Struct):

@@ -12,10 +12,12 @@ only its cause:
 
 import asyncio
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from itertools import islice
-from typing import Final, NamedTuple, Protocol
+from typing import Any, Final, NamedTuple, Protocol, TypeAlias
 
+from wraft.core.unstable import Pace
 from wraft.node._service.messages import digest_of
 
 SMALL_RESULT_BYTES: Final = 2048
@@ -28,10 +30,6 @@ _TOKEN_SHARE: Final = 0.2
 """The fraction of the time for a token's queries, and again for sending their results."""
 _TOTAL_SHARE: Final = 0.5
 """The fraction for the queries of all tokens."""
-_MAX_CREDIT: Final = 0.05
-"""Seconds of idle time that count towards later pauses, so that short bursts are not delayed."""
-_MAX_PAUSE: Final = 10.0
-"""Seconds. A process that was suspended in a round must not pause for even longer afterwards."""
 _MIN_PAUSE: Final = 0.0005
 """Seconds between two results of a watch."""
 _COST_PER_RESULT: Final = 0.0001
@@ -50,28 +48,25 @@ class Watched(NamedTuple):
 class Evaluator(Protocol):
     """Runs queries on the current state."""
 
-    def evaluate(self, watched: Watched, expected: bytes | None = None) -> bytes:
-        """Return the encoded result, for which `recheck` may just have found `expected`."""
+    def is_guarded(self, name: str) -> bool:
+        """Whether a query may run only through the member's `QueryGuard`."""
         ...
 
-    def recheck(self, known: Iterable[tuple[Watched, bytes]]) -> tuple[int, bytes | None]:
-        """Count the small results that are still current, up to the first one that may not be.
+    def evaluate(self, watched: Watched) -> bytes:
+        """Return the encoded result, without the guard."""
+        ...
 
-        Also return the new value of that one, if it was found. It is not checked for sending.
-        """
+    async def fetch(self, watched: Watched, token: str) -> bytes:
+        """Like `evaluate`, with the guard if that is needed."""
+        ...
+
+    def recheck(self, known: Iterable[tuple[Watched, bytes]]) -> int:
+        """Count the small results that are still current, up to the first one that may not be."""
         ...
 
 
-class _Pace:
-    """Limits work to a fraction of the time."""
-
-    def __init__(self, share: float) -> None:
-        self.ready_at = 0.0
-        self._share = share
-
-    def charge(self, started: float, seconds: float) -> None:
-        paid_at = max(self.ready_at, started - _MAX_CREDIT) + seconds / self._share
-        self.ready_at = min(paid_at, started + seconds + _MAX_PAUSE)
+Submit: TypeAlias = Callable[[str, Callable[[], Any], Callable[[Any], None], str], object]
+"""`QueryGuard.submit`."""
 
 
 class _Group:
@@ -85,18 +80,20 @@ class _Group:
         self.known: bytes | None = None
         """The result that all of them have seen, if it is small."""
         self.is_paused = False
+        """Whether it waits for a pause to end, or for the guard."""
 
 
 class _Token:
     """The watches of one token. A group that is not paused is either due or current."""
 
-    def __init__(self) -> None:
+    def __init__(self, token_id: str) -> None:
+        self.id = token_id
         self.groups: dict[Watched, _Group] = {}
         self.due: dict[Watched, _Group] = {}
         """In the order in which they became due."""
         self.current: dict[Watched, _Group] = {}
-        self.queries = _Pace(_TOKEN_SHARE)
-        self.results = _Pace(_TOKEN_SHARE)
+        self.queries = Pace(_TOKEN_SHARE)
+        self.results = Pace(_TOKEN_SHARE)
 
     def known_results(self, deadline: float) -> Iterator[tuple[Watched, bytes]]:
         """Yield the results of the due groups, until one has none or the time is up."""
@@ -120,11 +117,12 @@ class _Result(NamedTuple):
 class Watches:
     """The watches of one member's clients."""
 
-    def __init__(self, evaluator: Evaluator) -> None:
+    def __init__(self, evaluator: Evaluator, submit: Submit) -> None:
         self._evaluator = evaluator
+        self._submit = submit
         self._tokens: dict[str, _Token] = {}
         """In the order of their next turns."""
-        self._pace = _Pace(_TOTAL_SHARE)
+        self._pace = Pace(_TOTAL_SHARE)
         self._timer: asyncio.TimerHandle | None = None
         self._timer_at = 0.0
         self._changes = 0
@@ -145,7 +143,7 @@ class Watches:
                     return outcome
                 if outcome is not None:
                     raise outcome.with_traceback(None)
-                result = self._large.get(watched) or self._evaluate(watched)
+                result = self._large.get(watched) or await self._fetch(watched, token_id)
                 if result.digest != seen:
                     return result.data
                 del result  # No `Budget` counts it.
@@ -165,7 +163,7 @@ class Watches:
 
     async def _join(self, token_id: str, watched: Watched, seen: bytes) -> bytes | Exception | None:
         if (token := self._tokens.get(token_id)) is None:
-            token = self._tokens[token_id] = _Token()
+            token = self._tokens[token_id] = _Token(token_id)
         if (group := token.groups.get(watched)) is None:
             group = token.groups[watched] = _Group()
         future: asyncio.Future[bytes | Exception | None] = asyncio.Future()
@@ -220,43 +218,56 @@ class Watches:
         """Rerun a token's due queries, sharing `results` with the other tokens in this round."""
         while token.due:
             watched, group = next(iter(token.due.items()))
-            expected = None
             if group.known is not None and watched not in results:
-                count, expected = self._evaluator.recheck(token.known_results(deadline))
+                count = self._evaluator.recheck(token.known_results(deadline))
                 for unchanged in list(islice(token.due, count)):
-                    token.current[unchanged] = token.due.pop(unchanged)
+                    current = token.current[unchanged] = token.due.pop(unchanged)
+                    current.changes = self._changes
                 if not token.due:
                     return
                 watched, group = next(iter(token.due.items()))
-                if expected is None and time.monotonic() > deadline:
+                if time.monotonic() > deadline:
                     group.known = None  # It may have become slow, and must not run twice in a row.
                     return
-            self._refresh(token, watched, results, expected)
+            self._refresh(token, watched, results)
             if time.monotonic() > deadline:
                 return
 
-    def _refresh(
-        self,
-        token: _Token,
-        watched: Watched,
-        results: dict[Watched, _Result],
-        expected: bytes | None,
-    ) -> None:
-        """Run a due query, and wake the watches that have not seen its result."""
+    def _refresh(self, token: _Token, watched: Watched, results: dict[Watched, _Result]) -> None:
+        """Run a due query, now or when the guard does."""
         group = token.due.pop(watched)
-        outcome: bytes | Exception | None
+        report = partial(self._report, token, watched, group)
+        if self._evaluator.is_guarded(watched.method):
+            group.is_paused = True
+            evaluate = partial(self._evaluate, watched)
+            self._submit(watched.method, evaluate, report, token.id)
+            return
         try:
-            if expected is not None or watched not in results:
-                results[watched] = self._evaluate(watched, expected)
+            results[watched] = results.get(watched) or self._evaluate(watched)
         except Exception as error:  # noqa: BLE001 - each watch raises it
-            error.__cause__ = error.__context__ = None  # Their frames may hold a huge result.
-            outcome, size, woken = error.with_traceback(None), 0, list(group.waiting)
+            report(error)
+        else:
+            report(results[watched])
+
+    def _report(
+        self, token: _Token, watched: Watched, group: _Group, result: _Result | Exception
+    ) -> None:
+        """Wake the watches that have not seen a result of the current state."""
+        group.is_paused = False
+        outcome: bytes | Exception | None
+        if not group.waiting:
+            self._resume(token, watched, group)
+            return
+        if isinstance(result, Exception):
+            result.__cause__ = result.__context__ = None  # Their frames may hold a huge result.
+            outcome, size, woken = result.with_traceback(None), 0, list(group.waiting)
             group.known = None
         else:
-            data, digest = results[watched]
-            size = len(data)
-            outcome = group.known = data if size <= SMALL_RESULT_BYTES else None
-            woken = [future for future, seen in group.waiting.items() if seen != digest]
+            size = len(result.data)
+            outcome = group.known = result.data if size <= SMALL_RESULT_BYTES else None
+            woken = [future for future, seen in group.waiting.items() if seen != result.digest]
+            if outcome is None:
+                self._share(watched, result)
         is_behind = group.changes is None or self._changes > group.changes + 1
         group.changes = self._changes
         if not woken:
@@ -280,12 +291,21 @@ class Watches:
         else:
             token.remove_if_unused(watched, group)
 
-    def _evaluate(self, watched: Watched, expected: bytes | None = None) -> _Result:
-        data = self._evaluator.evaluate(watched, expected)
+    def _evaluate(self, watched: Watched) -> _Result:
+        data = self._evaluator.evaluate(watched)
+        return _Result(data, digest_of(data))
+
+    async def _fetch(self, watched: Watched, token_id: str) -> _Result:
+        """Compute a large result again, because it was dropped."""
+        data = await self._evaluator.fetch(watched, token_id)
         result = _Result(data, digest_of(data))
-        if len(data) > SMALL_RESULT_BYTES:
+        if not self._evaluator.is_guarded(watched.method):  # Otherwise a newer one may be there.
+            self._share(watched, result)
+        return result
+
+    def _share(self, watched: Watched, result: _Result) -> None:
+        if self._large.get(watched) is not result:
             if self._large_bytes > _MAX_SHARED_BYTES:
                 self._large, self._large_bytes = {}, 0
             self._large[watched] = result
-            self._large_bytes += len(data)
-        return result
+            self._large_bytes += len(result.data)

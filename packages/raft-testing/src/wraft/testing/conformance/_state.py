@@ -1,7 +1,7 @@
 """Conformance tests for `State`."""
 
-from collections.abc import Callable, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
 from functools import cached_property
 from math import inf
 from typing import Any, Final, TypeAlias
@@ -19,7 +19,8 @@ from wraft.core._values.serializer import serializer_of
 from wraft.core.errors import (
     CommandFailed,
     InvalidState,
-    OutcomeUnknown,
+    NondeterminismError,
+    ResultLost,
 )
 from wraft.core.interfaces import ComparedState, SnapshotState, State
 from wraft.testing._replica import Replica
@@ -122,15 +123,15 @@ class StateConformance:
         """Commands must not depend on clocks, randomness, set order or data outside the fields."""
         replica = Replica(self.make(), check_seconds=inf)
         for number, command in enumerate(self._decoded()):
-            with suppress(CommandFailed, OutcomeUnknown):  # Expected outcomes, not failures.
+            with _any_outcome():
                 if sender := self.sender(number):  # Timers fire on their own here.
                     replica.propose(command, sender=sender)
             if replica.deadline > replica.now + 1:  # No code would run, so skip the checks.
                 replica.machine.timeline.now += 1
                 continue
-            with suppress(CommandFailed):
+            with _any_outcome():
                 replica.advance(1)
-        with suppress(CommandFailed):
+        with _any_outcome():
             for _ in range(_TIMERS_AT_THE_END):
                 if (deadline := replica.deadline) < inf:
                     replica.advance(deadline - replica.now)
@@ -333,6 +334,16 @@ class StateConformance:
             return "returned", self._apply_function(state)(command, context)
         except Exception as error:  # noqa: BLE001 - the state may raise anything
             return "raised", f"{type(error).__name__}: {error}"
+
+
+@contextmanager
+def _any_outcome() -> Iterator[None]:
+    """A command that fails does not fail the test, unless it breaks the State."""
+    try:
+        yield
+    except (CommandFailed, ResultLost) as error:
+        if isinstance(error, NondeterminismError):
+            raise
 
 
 def check_state(make: Callable[[], Any], *commands: Any) -> None:

@@ -15,16 +15,17 @@ import base64
 import inspect
 import math
 import re
+from annotationlib import Format
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from decimal import Decimal
 from functools import partial
-from types import SimpleNamespace
-from typing import Any, Final, get_type_hints
+from typing import Any, Final
 
 import msgspec
 from msgspec import inspect as types
 
+from wraft.core.unstable import ARRAYS, checked_type, members_of, parameter_hints
 from wraft.web._i18n.language import current
 from wraft.web._i18n.numbers import editable_text, is_typed_in, readings
 from wraft.web._view import field_errors as errors
@@ -114,7 +115,7 @@ class _Parameter:
         self._handler = handler
         self._name = name
         self._hint = _hint(handler, name)
-        kinds = _alternatives(types.type_info(self._hint))
+        kinds = _alternatives(checked_type(self._hint))
         lists = [kind for kind in kinds if isinstance(kind, types.CollectionType)]
         self._list = lists[0] if lists else None
         self._takes_only_list = kinds == lists
@@ -200,7 +201,7 @@ class _Parameter:
             except msgspec.ValidationError as error:
                 problem = problem if problem and spelling is None else str(error)
                 continue
-            items = result if isinstance(result, (list, tuple, set, frozenset)) else [result]
+            items = result if isinstance(result, ARRAYS) else [result]
             if any(isinstance(x, (float, Decimal)) and not Decimal(x).is_finite() for x in items):
                 raise _Invalid(errors.not_a_number(is_whole=False))
             return result
@@ -226,7 +227,7 @@ class _Parameter:
 
 def _parameters(handler: Callable[..., object]) -> Mapping[str, inspect.Parameter]:
     try:
-        return inspect.signature(handler).parameters
+        return inspect.signature(handler, annotation_format=Format.FORWARDREF).parameters
     except ValueError:  # Some built-in functions have no signature.
         return {}
 
@@ -234,22 +235,19 @@ def _parameters(handler: Callable[..., object]) -> Mapping[str, inspect.Paramete
 def _hint(handler: Callable[..., object], name: str) -> Any:
     while isinstance(handler, partial):
         handler = handler.func
-    function = inspect.unwrap(handler)
-    # One at a time: the type of another parameter may be imported only for type checkers.
-    with suppress(AttributeError, KeyError, NameError):
-        holder = SimpleNamespace(__annotations__={name: function.__annotations__[name]})
-        namespace = getattr(function, "__globals__", {})
-        return get_type_hints(holder, namespace, include_extras=True)[name]
-    return Any
+    is_annotated = isinstance(handler, type) or inspect.isroutine(inspect.unwrap(handler))
+    hint = parameter_hints(handler if is_annotated else type(handler).__call__).get(name, Any)
+    if isinstance(hint, NameError):
+        raise TypeError(
+            f"The field {name} cannot be converted, because the annotation of its parameter is "
+            f"unknown ({hint}): import that type at the top of the module, not under TYPE_CHECKING"
+        )
+    return hint
 
 
 def _alternatives(kind: types.Type) -> list[types.Type]:
     """Return the members of a union, other than None."""
-    if isinstance(kind, types.Metadata):
-        return _alternatives(kind.type)
-    if isinstance(kind, types.UnionType):
-        return [inner for member in kind.types for inner in _alternatives(member)]
-    return [] if isinstance(kind, types.NoneType) else [kind]
+    return [member for member in members_of(kind) if not isinstance(member, types.NoneType)]
 
 
 def _spellings(value: object) -> Iterator[object]:

@@ -3,13 +3,13 @@
 import sys
 from collections import defaultdict
 from collections.abc import Iterator
-from contextlib import suppress
 from functools import cache
 from inspect import isfunction, ismodule, unwrap
 from types import CodeType
-from typing import Any, get_type_hints
+from typing import Any
 
 from wraft.core import Refused
+from wraft.core.unstable import field_hints, parameter_hints
 
 
 @cache
@@ -58,10 +58,9 @@ def attributes_of(refusal: type[Refused]) -> dict[str, Any]:
         if isfunction(constructor)
         for name in constructor.__code__.co_names
     }
-    with suppress(NameError, TypeError):
-        parameters = get_type_hints(refusal.__init__).items()
-        return {name: kind for name, kind in parameters if name in stored} | get_type_hints(refusal)
-    return {}
+    parameters = parameter_hints(refusal.__init__).items()
+    hints = {name: hint for name, hint in parameters if name in stored} | field_hints(refusal)
+    return {name: hint for name, hint in hints.items() if not isinstance(hint, NameError)}
 
 
 def _globals(state: type) -> Iterator[tuple[str, Any]]:

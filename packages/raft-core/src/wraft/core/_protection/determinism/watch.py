@@ -15,13 +15,14 @@ from dataclasses import is_dataclass
 from datetime import tzinfo
 from functools import lru_cache
 from itertools import count
+from math import inf
 from types import CodeType, FrameType
 from typing import Any, Final, Self
 
 from msgspec import Struct
 
 from wraft.core._commands import CommandMethod
-from wraft.core._protection.determinism.constants import calls_behind
+from wraft.core._protection.clocks import Source, clock_named
 from wraft.core._protection.reachable import Author, Variable, class_variables, global_variables
 from wraft.core._values.cycles import encode
 
@@ -38,14 +39,6 @@ _NOT_RUN: Final = (
     "creates a command without running it. Call self.{0}(context, ...), or pass the command and "
     "its arguments separately to context.call_at"
 )
-_CLOCKS: Final = ("time", "monotonic", "perf_counter", "process_time")
-_FORBIDDEN: Final = {
-    **{f"time.{name}{unit}": _CLOCK for name in _CLOCKS for unit in ("", "_ns")},
-    **dict.fromkeys(("datetime.now", "datetime.utcnow", "datetime.today", "date.today"), _CLOCK),
-    **dict.fromkeys(("posix.urandom", "nt.urandom", "posix.getrandom"), _RANDOM),
-}
-"""C functions. `uuid` and `secrets` ultimately call `urandom`."""
-
 _ZONE: Final = (
     "uses this device's time zone, which differs between members. Name a zone: use "
     "datetime.fromtimestamp(context.now, UTC), followed by .date() for a date. Give the datetimes "
@@ -55,14 +48,15 @@ _ZONE_RULES: Final = (
     "uses this machine's time zone database, which differs between members. Pin tzdata in your "
     "dependencies, and call zoneinfo.reset_tzpath([]) at the top of the State's module"
 )
-_FORBIDDEN_WITH: Final = {
-    **dict.fromkeys(("time.localtime", "time.ctime", "time.mktime"), (1, _ZONE)),
-    **dict.fromkeys(("datetime.fromtimestamp", "date.fromtimestamp"), (1, _ZONE)),
-    **dict.fromkeys(("time.gmtime", "time.asctime"), (0, _CLOCK)),
-    "datetime.astimezone": (0, _ZONE),
-    "time.strftime": (1, _CLOCK),
+_ERRORS: Final = {Source.CLOCK: _CLOCK, Source.DATE: _CLOCK, Source.ZONE: _ZONE}
+"""Any other source is random. `uuid` and `secrets` ultimately call `os.urandom`."""
+_PUBLIC_NAMES: Final = {
+    "posix": "os",
+    "nt": "os",
+    "datetime": "datetime.datetime",
+    "date": "datetime.date",
 }
-"""C functions that depend on the device when called with at most this many arguments."""
+"""For the owners of C functions."""
 
 _SHARED_RANDOM: Final = getattr(random.random, "__self__", None)
 _SEED: Final = random.Random.seed.__code__
@@ -97,7 +91,6 @@ class Watch:
 
     def __enter__(self) -> Self:
         self._note_class(self.kind)
-        self._check_constant(self.kind.__module__, self.kind.__qualname__)
         self._outside = sys._getframe(1)  # noqa: SLF001 - documented
         self._is_active = sys.getprofile() is None
         self._gc_was_enabled = gc.isenabled()
@@ -141,7 +134,7 @@ class Watch:
             elif isinstance(owner, set):
                 if called.__name__ == "pop" and len(owner) > 1:
                     self._found(frame, _POP)
-            elif error := _error_for(_name_of(called), frame):
+            elif error := _error_for(called, frame):
                 self._found(frame, error)
         elif frame.f_code is _CALL_INNER and event in {"call", "return"}:
             self._on_inner_command(frame, event)
@@ -208,7 +201,6 @@ class Watch:
         module = variable.namespace.get("__name__", "")
         if not self._author.wrote(module):
             return
-        self._check_constant(module, variable.name)
         if not isinstance(variable.value, type):
             self._note(variable, f"{place}: the global variable `{variable.name}`")
         elif variable.value.__module__ == module:
@@ -223,35 +215,22 @@ class Watch:
         if description not in self._variables:
             self._variables[description] = variable, _fingerprint(variable.value)
 
-    def _check_constant(self, module: str, name: str) -> None:
-        for owner, line, function in calls_behind(sys.modules.get(module), name, self._author):
-            called = _name_of(function)
-            is_random = getattr(function, "__self__", None) is _SHARED_RANDOM
-            is_random |= called.startswith(("secrets.", "uuid.uuid1", "uuid.uuid4", "uuid.uuid7"))
-            error = _RANDOM if is_random else _FORBIDDEN.get(called)
-            if error and not self.error:
-                self.error = f"{owner.__file__}:{line} runs on import and {error}"
-
 
 def _module_of(frame: FrameType) -> str:  # pragma: no cover
     return str(frame.f_globals.get("__name__", ""))
 
 
-def _error_for(function: str, caller: FrameType) -> str | None:  # pragma: no cover
-    if (rule := _FORBIDDEN_WITH.get(function)) and _passes_at_most(caller, rule[0]):
-        return rule[1]
-    return _FORBIDDEN.get(function)
+def _error_for(function: Any, caller: FrameType) -> str | None:  # pragma: no cover
+    module, name = getattr(function, "__module__", None), getattr(function, "__qualname__", "")
+    owner, _, name = (f"{module}.{name}" if module else name).rpartition(".")
+    clock = clock_named(f"{_PUBLIC_NAMES.get(owner, owner)}.{name}", _count_arguments(caller))
+    return _ERRORS.get(clock.source, _RANDOM) if clock else None
 
 
-def _passes_at_most(frame: FrameType, arguments: int) -> bool:  # pragma: no cover
+def _count_arguments(frame: FrameType) -> float:  # pragma: no cover
     """Inspect the current call in `frame`, because profile functions get no arguments."""
     operation, number = frame.f_code.co_code[frame.f_lasti : frame.f_lasti + 2]
-    return dis.opname[operation] in {"PRECALL", "CALL"} and number <= arguments
-
-
-def _name_of(function: Any) -> str:
-    module, name = getattr(function, "__module__", None), getattr(function, "__qualname__", "")
-    return f"{module}.{name}" if module else name
+    return number if dis.opname[operation] == "CALL" else inf
 
 
 @lru_cache(maxsize=1024)

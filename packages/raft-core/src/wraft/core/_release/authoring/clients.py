@@ -1,59 +1,94 @@
-"""Checks a new release against the clients of the previous one.
+"""Checks a new release against the clients of all earlier ones.
 
-Nothing converts queries and results. A change that gives old clients an error gets a warning, and
-one that would give them a wrong value is refused.
+Nothing converts queries and results. A change that would give old clients a wrong value is refused.
+So is one that gives them an error for a command that was applied, because they may then repeat it.
+An error for a query changes nothing, and gets a warning.
 """
 
 # ruff: noqa: TID251 - it decodes only what it has encoded
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from itertools import starmap
-from typing import Any
+from typing import Any, NamedTuple, get_args
 
 import msgspec
 from msgspec import DecodeError, inspect, msgpack
 
 from wraft.core._commands import commands_of, queries_of, types_of_apply
-from wraft.core._release.authoring import ReleaseError, Say
-from wraft.core._release.authoring.compatibility import Loaded
+from wraft.core._release.authoring import Loaded, ReleaseError, Say
+from wraft.core._release.authoring.compatibility import latest_before
 from wraft.core._release.authoring.examples import encode_example, example_commands, examples_of
 from wraft.core._release.authoring.meanings import Change, changed_meaning, counterparts
-from wraft.core._values.annotations import HasFields, is_array
+from wraft.core._values.annotations import is_array
+from wraft.core._values.kinds import HasFields, MappingType
 from wraft.core._values.schema import decode_builtins
 
 
-def check_clients(old: Loaded, new: Any, say: Say) -> None:
-    """Check a State that has passed `check_migration`.
+def check_clients(earlier: Sequence[Loaded], new: Loaded, say: Say) -> None:
+    """Check a new release.
 
-    :raises ReleaseError: old clients would get wrong values without noticing
+    :raises ReleaseError: old clients would get wrong values, or might apply a command twice
     """
+    latest = latest_before(earlier, new.number)
+    for old in reversed(earlier):
+        is_latest = old.number == latest[0].number
+        # Clients that do not work with the latest release cannot still be in use.
+        broken = set() if is_latest else {b.method for to in latest for b in _breaks(old, to.state)}
+        for method, message, is_refused in _breaks(old, new.state):
+            if is_refused and method not in broken:
+                raise ReleaseError(message)
+            if is_latest:
+                say(f"warning: {message}")
+
+
+class _Break(NamedTuple):
+    """Something that no longer works for the clients of a release."""
+
+    method: str
+    message: str
+    is_refused: bool = True
+
+
+def _breaks(old: Loaded, new: Any) -> Iterator[_Break]:
     clients = f"clients of release {old.number}"
     queries = queries_of(type(new))
     for name, query in queries_of(type(old.state)).items():
         call = queries[name].call_type if name in queries else None
         if call and (change := _misread_arguments(query.call_type, call)):
-            raise ReleaseError(
+            yield _Break(
+                name,
                 f"The query `{name}` would misread the arguments of {clients}, which rely on "
-                f"{change.description}. {change.remedy}, or rename the query"
+                f"{change.description}. {change.remedy}, or rename the query",
             )
-        if not (call and _fits(query.call_type, call)):
-            say(f"warning: {clients} can no longer call the query `{name}`")
+        elif not (call and _fits(query.call_type, call)):
+            yield _Break(name, f"{clients} can no longer call the query `{name}`", is_refused=False)
     for name, expected, sent in _results(old, new):
+        is_query = name in queries_of(type(old.state))
         if change := _misread_result(expected, sent):
             remedy = (
                 "rename the query"
-                if name in queries
+                if is_query
                 else "return the earlier class, and add another command for new clients"
             )
-            raise ReleaseError(
+            yield _Break(
+                name,
                 f"The result of `{name}` would be misread by {clients}, which rely on "
-                f"{change.description}. {change.remedy}, or {remedy}"
+                f"{change.description}. {change.remedy}, or {remedy}",
             )
-        if not _fits(sent, expected):
-            say(f"warning: {clients} cannot read the result of `{name}`")
+        elif _fits(sent, expected):
+            continue
+        elif is_query:
+            yield _Break(name, f"{clients} cannot read the result of `{name}`", is_refused=False)
+        else:
+            yield _Break(
+                name,
+                f"The {clients} cannot read the new result of `{name}`. They would get an error "
+                f"although the command was applied, and might repeat it. Let `{name}` return what "
+                "it did, and add a command with another name that returns the new result",
+            )
 
 
 def _results(old: Loaded, new: Any) -> Iterator[tuple[str, Any, Any]]:
@@ -76,13 +111,14 @@ def _command_targets(old: Loaded, new: Any) -> Iterator[tuple[str, str]]:
         command = decode_builtins(msgpack.encode(example))
         name = command["type"]
         if hasattr(new, "migrate_command"):
-            with suppress(ValueError):  # It rejects made-up values.
+            with suppress(Exception):  # The user's code, which `compatibility` judges.
                 command = new.migrate_command(command, old.number)
-        if command is not None:
+        if isinstance(command, dict):
             yield name, decode_builtins(msgpack.encode(command)).get("type", "")
 
 
 def _fits(sent: Any, expected: Any) -> bool:
+    """Whether every value of one type can be decoded as the other, as far as examples show."""
     try:
         for example in examples_of(inspect.type_info(sent)):
             data, is_valid = encode_example(example, sent)
@@ -150,4 +186,4 @@ def _lookalikes(kind: HasFields | inspect.EnumType) -> tuple[type, ...]:
     if is_array(kind):
         return inspect.AnyType, inspect.TupleType, inspect.CollectionType
     has_defaults = not all(field.required for field in kind.fields)
-    return (inspect.AnyType, inspect.DictType) if has_defaults else ()
+    return (inspect.AnyType, *get_args(MappingType)) if has_defaults else ()

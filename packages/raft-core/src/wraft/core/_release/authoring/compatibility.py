@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import suppress
+from functools import partial
 from typing import Any, Final, NamedTuple
 
 import msgspec
@@ -16,16 +17,18 @@ from msgspec import DecodeError, ValidationError, msgpack
 
 from wraft.core._commands import commands_of, queries_of, types_of_apply
 from wraft.core._protection.determinism.repetition import check_migrate
-from wraft.core._release.authoring import ReleaseError, Say
+from wraft.core._release.authoring import Loaded, ReleaseError, Say, run_checks
 from wraft.core._release.authoring.examples import (
     example_commands,
     example_states,
 )
 from wraft.core._release.authoring.losses import check_commands_survive, check_state_survives
 from wraft.core._release.authoring.meanings import changed_meaning, classes_in, namesakes
+from wraft.core._release.authoring.renames import conversion, stored_names
+from wraft.core._release.authoring.routes import differing_routes
 from wraft.core._release.authoring.steps import check_steps, condition_for, converts_again
 from wraft.core._release.catalog import app_name_of_class
-from wraft.core._values.equality import difference, state_difference
+from wraft.core._values.equality import difference
 from wraft.core._values.schema import (
     CommandDecoder,
     SchemaMismatch,
@@ -34,23 +37,11 @@ from wraft.core._values.schema import (
 )
 from wraft.core.interfaces import SnapshotState
 
-_MIGRATE: Final = """. For example:
-
-    @staticmethod
-    def migrate(data: dict, version: int) -> dict:
-        if {}:
-            data["new_name"] = data.pop("old_name")
-        return data
-"""
-
-_MIGRATE_COMMAND: Final = """. Convert it, or return None to drop it. For example:
-
-    @staticmethod
-    def migrate_command(command: dict, version: int) -> dict | None:
-        if {} and command["type"] == "add":
-            command["new_name"] = command.pop("old_name")
-        return command
-"""
+_HOOKS: Final = {
+    "migrate": ("data", "dict"),
+    "migrate_command": ("command", "dict | None"),
+}
+"""The parameter and the result of each hook."""
 
 
 class _Use(NamedTuple):
@@ -72,14 +63,6 @@ _RESULTS: Final = _Use(
 )
 
 
-class Loaded(NamedTuple):
-    """An imported release."""
-
-    number: int
-    state: Any
-    """Its empty state."""
-
-
 def check_migration(
     releases: Sequence[Loaded], release: Loaded, say: Say, *, is_saved: bool = False
 ) -> None:
@@ -88,22 +71,33 @@ def check_migration(
     :param is_saved: a missing step would have to be added in the next release
     :raises ReleaseError: existing data or timers would be lost, or be converted wrongly
     """
-    number = release.number
-    new = release.state
-    kind = type(release.state)
+    number, new = release
+    kind = type(new)
     earlier = [release for release in reversed(releases) if release.number < number]
     upcoming = number + 1 if is_saved else number
     for old in earlier:
-        condition = condition_for(old.number, upcoming)
         _compare_types(old.state, new)
-        warn: Say = say if old.number == earlier[0].number else lambda _: None
-        _check_commands(old, new, condition, warn)
-        check_commands_survive(old.state, old.number, new, condition)
-    if hasattr(kind, "migrate_command"):
-        _check_current_commands(release)
+    checks = [partial(_check_all_commands, earlier, release, upcoming, say)]
     if not isinstance(new, SnapshotState):  # Its `restore` reads a format that only the app knows.
-        _check_data(earlier, release, upcoming, say)
+        checks.append(partial(_check_data, earlier, release, upcoming, say))
+    run_checks(*checks)
     check_steps(kind, number, [(old.number, type(old.state)) for old in earlier])
+    for previous in latest_before(earlier, number):
+        for old in earlier:
+            if old.number < previous.number:
+                _compare_routes(old, previous, release, say, is_saved=is_saved)
+
+
+def _check_all_commands(
+    earlier: Sequence[Loaded], release: Loaded, upcoming: int, say: Say
+) -> None:
+    for old in earlier:
+        condition = condition_for(old.number, upcoming)
+        warn: Say = say if old.number == earlier[0].number else lambda _: None
+        _check_commands(old, release.state, condition, warn)
+        check_commands_survive(old.state, old.number, release.state, condition)
+    if hasattr(release.state, "migrate_command"):
+        _check_current_commands(release)
 
 
 def _check_data(earlier: Sequence[Loaded], release: Loaded, upcoming: int, say: Say) -> None:
@@ -113,11 +107,8 @@ def _check_data(earlier: Sequence[Loaded], release: Loaded, upcoming: int, say: 
         if hasattr(kind, "migrate"):
             _check_determinism(kind, old.state, old.number)
         condition = condition_for(old.number, upcoming)
-        _check_states(old.state, old.number, StateDecoder(kind, number), condition, say)
+        _check_states(old, release, condition, say)
         check_state_survives(old.state, old.number, kind, condition)
-    for previous in latest_before(earlier, number):
-        for old in latest_before(earlier, previous.number):
-            _compare_routes(old, previous, release, say)
     for data, _ in example_states(new):  # as the next release will
         with suppress(SchemaMismatch):
             migrated = StateDecoder(kind, number + 1).fit(decode_builtins(data), number)
@@ -158,39 +149,42 @@ def latest_before(releases: Sequence[Loaded], before: int) -> list[Loaded]:
     return [release for release in releases if release.number == number]
 
 
-def _compare_routes(old: Loaded, previous: Loaded, new: Loaded, say: Say) -> None:
-    """Data should end up the same whether or not it was migrated by the previous release.
+def _compare_routes(
+    old: Loaded, previous: Loaded, new: Loaded, say: Say, *, is_saved: bool
+) -> None:
+    """Refuse hooks that give old data another value if it has passed through the previous release.
 
-    It does not after a migration was reverted, or was made on only one of two merged branches.
+    If that release was made although it mishandles the data, the new one may be the correction.
     """
-    if isinstance(previous.state, SnapshotState):
-        return
-    if not (hasattr(previous.state, "migrate") or hasattr(new.state, "migrate")):
-        return
-    first, second = (
-        StateDecoder(type(release.state), release.number) for release in (previous, new)
-    )
-    for data, _ in example_states(old.state):
-        try:
-            direct = second.decode(data, old.number)
-            stepwise = second.decode(
-                msgpack.encode(first.decode(data, old.number)), previous.number
-            )
-        except DecodeError:
-            continue  # Made-up values, or the bug that the new release corrects.
-        if not (found := state_difference(direct, stepwise)):
-            continue
+    for hook, found in differing_routes(old, previous, new):
+        number = previous.number
         problem = (
             f"with made-up data of release {old.number}, {found} if it has passed through "
-            f"release {previous.number}"
+            f"release {number}"
         )
-        if not hasattr(new.state, "migrate"):
+        if not hasattr(new.state, hook):
             raise ReleaseError(
-                f"`migrate` was removed, but it has already converted data: {problem}. Keep it, or "
-                f"let it convert that data back under `if version == {previous.number}:`"
+                f"`{hook}` was removed, but it has already converted data: {problem}. Keep it, or "
+                f"let it convert that data back under `if version == {number}:`"
             )
-        say(f"warning: {problem}. Check the conditions on `version` in `migrate` before you deploy")
-        return
+        if is_saved or _mishandles(previous, old):
+            say(f"warning: {problem}. Check the conditions on `version` in `{hook}` first")
+            continue
+        raise ReleaseError(
+            f"A step in {type(new.state).__name__}.{hook} skips a release: {problem}. Keep the "
+            f"earlier steps as they were, and put a new one under `if version < {new.number}:`. "
+            f"If you are correcting a mistake of release {number}, also repair what that has "
+            f"converted, under `if version == {number}:`. If it was never deployed, run this "
+            f"command with `--discard 'r{number}_*'` instead"
+        )
+
+
+def _mishandles(release: Loaded, old: Loaded) -> bool:
+    try:
+        check_migration([old], release, lambda _: None, is_saved=True)
+    except ReleaseError:
+        return True
+    return False
 
 
 def _compare_types(old: Any, new: Any) -> None:
@@ -227,27 +221,52 @@ def _check_determinism(kind: type, old: Any, number: int) -> None:
             )
 
 
-def _check_states(old: Any, number: int, decoder: StateDecoder, condition: str, say: Say) -> None:
-    for place, (data, is_valid) in enumerate(example_states(old)):
+def _check_states(old: Loaded, new: Loaded, condition: str, say: Say) -> None:
+    decoder = StateDecoder(type(new.state), new.number)
+    for place, (data, is_valid) in enumerate(example_states(old.state)):
         try:
             if is_valid:
-                decoder.decode(data, number)
+                decoder.decode(data, old.number)
             else:
-                decoder.fit(decode_builtins(data), number)
+                decoder.fit(decode_builtins(data), old.number)
         except DecodeError as error:
             cause = error.__cause__
             is_from_migrate = cause is not None and not isinstance(cause, ValidationError)
             if place and is_from_migrate and isinstance(cause, ValueError):
                 say(f"warning: test `migrate` yourself: it rejects made-up values ({cause})")
                 continue
-            message = f"The State cannot load the data of release {number}: {error}"
-            message += ".\n" if is_from_migrate else _MIGRATE.format(condition)
+            reason = str(error).removesuffix(". The stored data is unchanged")
+            message = f"The State cannot load the data of release {old.number}: {reason}"
+            if is_from_migrate:
+                message += ".\n"
+            else:
+                message += _advice("migrate", type(old.state), type(new.state), condition)
             if place and cause:
+                message += f"\nThis data was made up: {decode_builtins(data)}"
                 message += (
-                    f"\nThis data was made up: {decode_builtins(data)}\nIf real data never has "
-                    "such values, let `migrate` raise ValueError for them."
+                    "\nIf real data never has such values, let `migrate` raise ValueError for them."
                 )
             raise ReleaseError(message) from error
+
+
+def _advice(hook: str, old: Any, new: Any, condition: str) -> str:
+    """Return the end of an error's sentence, with a hook that is written for these types."""
+    variable, result = _HOOKS[hook]
+    step = conversion(old, new, variable) or [f"...  # Convert the {variable} here."]
+    lines = [
+        "@staticmethod",
+        f"def {hook}({variable}: dict, version: int) -> {result}:",
+        f"    if {condition}:",
+        *(f"        {line}" for line in step),
+        f"    return {variable}",
+    ]
+    advice = ". For example:\n\n" + "".join(f"    {line}\n" for line in lines)
+    if declarations := stored_names(old, new):
+        advice += (
+            "\nIf you have only renamed it, you need no hook, and old clients keep working: import "
+            f"`field` from msgspec, and {', and '.join(declarations)}.\n"
+        )
+    return advice
 
 
 def _check_commands(old: Loaded, new: Any, condition: str, say: Say) -> None:
@@ -265,10 +284,12 @@ def _check_commands(old: Loaded, new: Any, condition: str, say: Say) -> None:
                 msgpack.decode(msgpack.encode(command), type=new_type)
             decoder.check(command)
         except DecodeError as error:
+            reason = str(error).partition(". If the program")[0]  # The rest is for a member.
             raise ReleaseError(
                 f"The State no longer accepts the command {example} of release {old.number} "
-                f"({error}), which pending changes, timers and old clients may still have"
-                + _MIGRATE_COMMAND.format(condition)
+                f"({reason}), which pending changes, timers and old clients may still have. "
+                "Convert it in `migrate_command`, or return None there to drop it"
+                + _advice("migrate_command", old_type, new_type, condition)
             ) from error
         _check_defaults(old, type(new), example, command, condition)
 

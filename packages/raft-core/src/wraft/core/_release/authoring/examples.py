@@ -2,25 +2,15 @@
 
 import re
 from collections.abc import Iterator
-from typing import Any, Final
+from typing import Any
 
 import msgspec
 from msgspec import inspect, msgpack
 
-from wraft.core._values.annotations import HasFields, is_array, omits_defaults
+from wraft.core._values.annotations import is_array, omits_defaults
+from wraft.core._values.kinds import HasFields, MappingType, kind_of
 from wraft.core._values.schema import as_key, decode_builtins
 from wraft.core.interfaces import SnapshotState
-
-_PLAIN: Final[dict[type, Any]] = {
-    inspect.BoolType: True,
-    inspect.BytesType: "YQ==",
-    inspect.ByteArrayType: "YQ==",
-    inspect.DateType: "2000-01-01",
-    inspect.TimeType: "00:00:00",
-    inspect.TimeDeltaType: "PT1S",
-    inspect.DecimalType: "1.5",
-    inspect.UUIDType: "00000000-0000-0000-0000-000000000001",
-}
 
 
 def example_commands(kind: Any) -> Iterator[tuple[Any, bool]]:
@@ -76,9 +66,9 @@ def examples_of(kind: inspect.Type, above: tuple[type, ...] = ()) -> list[Any]:
             return [[example] * length for example in examples_of(kind.item_type, above)] or [[]]
         case inspect.TupleType():
             return _rows([examples_of(part, above) for part in kind.item_types])
-        case inspect.DictType():
-            rows = _rows([examples_of(kind.key_type, above), examples_of(kind.value_type, above)])
-            return [{_example_key(key): value} for key, value in rows] or [{}]
+    if isinstance(kind, MappingType):
+        rows = _rows([examples_of(kind.key_type, above), examples_of(kind.value_type, above)])
+        return [{_example_key(key): value} for key, value in rows] or [{}]
     if isinstance(kind, HasFields):
         return [] if kind.cls in above else _objects(kind, (*above, kind.cls))
     return _scalars(kind)
@@ -119,4 +109,4 @@ def _scalars(kind: inspect.Type) -> list[Any]:
             return [next((text for text in texts if re.search(kind.pattern or "", text)), texts[0])]
         case inspect.DateTimeType():
             return ["2000-01-01T00:00:00" + ("" if kind.tz is False else "Z")]
-    return [_PLAIN.get(type(kind))]
+    return [kind_of(kind).example]

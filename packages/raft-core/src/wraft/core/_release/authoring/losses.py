@@ -16,7 +16,7 @@ from contextlib import suppress
 from datetime import datetime, timedelta
 from functools import partial
 from itertools import repeat, zip_longest
-from typing import Any, Final, NamedTuple, TypeAlias
+from typing import Any, NamedTuple, TypeAlias
 
 import msgspec
 from msgspec import inspect, msgpack
@@ -26,7 +26,6 @@ from wraft.core._release.authoring import ReleaseError
 from wraft.core._release.authoring.examples import example_commands, example_states
 from wraft.core._release.authoring.meanings import changed_meaning, counterparts
 from wraft.core._values.annotations import (
-    HasFields,
     is_array,
     members_of,
     omits_defaults,
@@ -35,13 +34,12 @@ from wraft.core._values.annotations import (
     types_in,
 )
 from wraft.core._values.isolation import isolated
+from wraft.core._values.kinds import HasFields, MappingType, SetType, Shape, kind_of
 from wraft.core._values.schema import as_key, decode_builtins, fields_by_name
 from wraft.core.interfaces import SnapshotState
 
 _Edit: TypeAlias = Callable[[Any, inspect.Type], Any]
 """Takes a stored value and its type, and returns the value to store instead."""
-
-_SETS: Final = (inspect.SetType, inspect.FrozenSetType)
 
 
 class _Part(NamedTuple):
@@ -124,7 +122,7 @@ class _Change:
     def _check_variants(self, stored: Any, *, keeps_ints: bool) -> None:
         convert = partial(self._convert, stored)
         for part in convert(_with_duplicates):
-            if isinstance(part.kind, _SETS) and _has_duplicates(part.value):
+            if isinstance(part.kind, SetType) and _has_duplicates(part.value):
                 raise ReleaseError(
                     f"{part.path} is a set, which would silently drop the duplicates in the data "
                     f"of release {self._version}. Undo the change, or remove them yourself "
@@ -165,6 +163,33 @@ class _Change:
         except Exception:  # noqa: BLE001 - the user's code, which `compatibility` has judged
             return []
         return [] if converted is None else list(_parts(converted, self._new, ""))
+
+
+def first_difference(left: object, right: object, kind: Any, ignored: set[str]) -> str | None:
+    """Describe the first part in which two values of this type differ, or return None.
+
+    :param ignored: the names of the fields that do not count
+    """
+    ours, theirs = (
+        [
+            part
+            for part in _parts(_as_stored(value), type_or_any(kind), "")
+            if ignored.isdisjoint(part.path.split(".")[1:])
+        ]
+        for value in (left, right)
+    )
+    if (path := _first_difference(ours, theirs)) is None:
+        return None
+    first, second = (
+        [part.value for part in parts if part.path == path] for parts in (ours, theirs)
+    )
+    return f"{path} is {_last_difference(first, second)}"
+
+
+def _last_difference(first: list[Any], second: list[Any]) -> str:
+    """A container comes before its items, which show the difference more clearly."""
+    pairs = [(ours, theirs) for ours, theirs in zip_longest(first, second) if ours != theirs]
+    return "{!r:.60}, but {!r:.60}".format(*pairs[-1]) if pairs else "different"
 
 
 def _as_stored(value: object) -> Any:
@@ -209,9 +234,7 @@ def _first_difference(left: list[_Part], right: list[_Part]) -> str | None:
 
 
 def _has_parts(kind: inspect.Type) -> bool:
-    return isinstance(
-        kind, HasFields | inspect.DictType | inspect.CollectionType | inspect.TupleType
-    )
+    return kind_of(kind).shape in (Shape.RECORD, Shape.MAPPING, Shape.ARRAY)
 
 
 def _member_for(stored: Any, kind: inspect.Type) -> inspect.Type:
@@ -223,11 +246,11 @@ def _member_for(stored: Any, kind: inspect.Type) -> inspect.Type:
         scalars.sort(key=lambda member: isinstance(member, inspect.NoneType | inspect.FloatType))
         scalars.sort(key=lambda member: not isinstance(member, expected))
         return scalars[0] if scalars and stored is not None else inspect.AnyType()
-    containers = (inspect.CollectionType, inspect.TupleType)
+    shape = Shape.MAPPING if isinstance(stored, dict) else Shape.ARRAY
     for member in members:
         if isinstance(member, HasFields) and fields_by_name(stored, member) is not None:
             return member
-        if isinstance(member, inspect.DictType if isinstance(stored, dict) else containers):
+        if kind_of(member).shape is shape:
             return member
     return inspect.AnyType()
 
@@ -248,7 +271,7 @@ def _item_types(kind: inspect.Type) -> Iterator[inspect.Type]:
 def _edited(stored: Any, kind: inspect.Type, edit: _Edit) -> Any:
     """Return a copy in which each part was edited, the innermost first."""
     kind = _member_for(stored, kind)
-    if isinstance(kind, inspect.DictType):
+    if isinstance(kind, MappingType):
         stored = {
             as_key(_edited(key, kind.key_type, edit)): _edited(item, kind.value_type, edit)
             for key, item in stored.items()
@@ -278,12 +301,12 @@ def _parts(
             if field.encode_name in values:
                 value, inner = values[field.encode_name], f"{path}.{field.name}"
                 yield from _parts(value, field.type, inner, is_hashed=is_hashed)
-    elif isinstance(kind, inspect.DictType):
+    elif isinstance(kind, MappingType):
         for key, item in stored.items():
             yield from _parts(key, kind.key_type, path, is_hashed=True)
             yield from _parts(item, kind.value_type, path, is_hashed=is_hashed)
     elif _has_parts(kind):
-        is_set = isinstance(kind, _SETS)
+        is_set = isinstance(kind, SetType)
         items = sorted(stored, key=msgpack.encode) if is_set else stored
         for item, item_type in zip(items, _item_types(kind), strict=False):
             yield from _parts(item, item_type, path, is_hashed=is_hashed or is_set)
@@ -303,7 +326,7 @@ def _defaults(kind: HasFields) -> dict[str, Any]:
 
 
 def _with_duplicates(stored: Any, kind: inspect.Type) -> Any:
-    if isinstance(kind, _SETS):
+    if isinstance(kind, SetType):
         return stored[:1]
     if isinstance(kind, inspect.ListType | inspect.VarTupleType):
         return (stored * 2)[: kind.max_length]
@@ -311,7 +334,7 @@ def _with_duplicates(stored: Any, kind: inspect.Type) -> Any:
 
 
 def _with_two_items(stored: Any, kind: inspect.Type, step: int) -> Any:
-    if not isinstance(kind, _SETS) or not stored or kind.max_length == 1:
+    if not isinstance(kind, SetType) or not stored or kind.max_length == 1:
         return stored
     return [stored[0], _edited(stored[0], kind.item_type, _with_other_value)][::step]
 

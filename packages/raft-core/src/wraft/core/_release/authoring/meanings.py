@@ -12,13 +12,13 @@ import msgspec
 from msgspec import inspect
 
 from wraft.core._values.annotations import (
-    HasFields,
     is_array,
     members_of,
     omits_defaults,
     type_or_any,
     types_in,
 )
+from wraft.core._values.kinds import HasFields, MappingType
 
 Pair: TypeAlias = tuple[inspect.Type, inspect.Type]
 """An old type and the new one that takes its place."""
@@ -45,22 +45,23 @@ def classes_in(roots: Sequence[Any]) -> dict[str, inspect.Type]:
         kind.cls.__name__: kind
         for root in roots
         for kind in types_in(root)
-        if isinstance(kind, HasFields | inspect.EnumType) and not _is_call(kind)
+        if isinstance(kind, HasFields | inspect.EnumType) and not is_call(kind)
     }
 
 
 def counterparts(
     old: Any, new: Any, *, unless: Callable[[inspect.Type, inspect.Type], bool] | None = None
 ) -> Iterator[Pair]:
-    """Pair the types that two annotations have in the same place, whatever their names.
+    """Pair the types that two annotations or types have in the same place, whatever their names.
 
     :param unless: excludes a pair, with the types within it
     """
-    waiting = [(type_or_any(old), type_or_any(new))]
+    roots = [kind if isinstance(kind, inspect.Type) else type_or_any(kind) for kind in (old, new)]
+    waiting: list[Pair] = [(roots[0], roots[1])]
     seen = set[tuple[int, int]]()
     while waiting:
         for before, after in product(*map(members_of, waiting.pop())):
-            if (id(before), id(after)) in seen or _are_distinct(before, after):
+            if (id(before), id(after)) in seen or are_distinct(before, after):
                 continue
             if not (unless and unless(before, after)):
                 seen.add((id(before), id(after)))
@@ -74,7 +75,7 @@ def changed_meaning(pairs: Iterable[Pair], *, with_defaults: bool = True) -> Cha
         if isinstance(old, inspect.EnumType) and isinstance(new, inspect.EnumType):
             if change := _reused_value(old, new):
                 return change
-        elif isinstance(old, HasFields) and isinstance(new, HasFields) and not _is_call(old):
+        elif isinstance(old, HasFields) and isinstance(new, HasFields) and not is_call(old):
             found = _changed_field(old, new, with_defaults=with_defaults)
             if found:
                 return Change(old.cls.__name__, found)
@@ -124,11 +125,12 @@ def _omitted_value(field: inspect.Field) -> str | None:
     return None if field.default is msgspec.NODEFAULT else repr(field.default)
 
 
-def _is_call(kind: HasFields | inspect.EnumType) -> bool:
+def is_call(kind: HasFields | inspect.EnumType) -> bool:
+    """Whether this class holds the arguments of a command or a query."""
     return hasattr(kind.cls, "__command__")
 
 
-def _are_distinct(old: inspect.Type, new: inspect.Type) -> bool:
+def are_distinct(old: inspect.Type, new: inspect.Type) -> bool:
     """Whether these are classes of which one never decodes the other."""
     if not (isinstance(old, HasFields) and isinstance(new, HasFields)):
         return False
@@ -137,7 +139,7 @@ def _are_distinct(old: inspect.Type, new: inspect.Type) -> bool:
 
 
 def _parts(old: inspect.Type, new: inspect.Type) -> Iterable[Pair]:
-    if isinstance(old, inspect.DictType) and isinstance(new, inspect.DictType):
+    if isinstance(old, MappingType) and isinstance(new, MappingType):
         return (old.key_type, new.key_type), (old.value_type, new.value_type)
     if isinstance(old, HasFields) and isinstance(new, HasFields) and not is_array(old):
         after = {field.encode_name: field.type for field in new.fields}

@@ -6,19 +6,18 @@ import re
 import shlex
 import tempfile
 from collections.abc import Iterable, Mapping, Sequence
+from functools import partial
 from importlib.util import decode_source
 from pathlib import Path
 from typing import Any, Literal
 
 from wraft.core._commands import check_class, state_problems
 from wraft.core._files.sources import RELEASES, sources_of
-from wraft.core._release.authoring import ReleaseError, Say
+from wraft.core._release.authoring import Loaded, ReleaseError, Say, run_checks
 from wraft.core._release.authoring.clients import check_clients
 from wraft.core._release.authoring.compatibility import (
-    Loaded,
     check_app_name,
     check_migration,
-    latest_before,
 )
 from wraft.core._release.authoring.folder import (
     add_release,
@@ -58,7 +57,8 @@ def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> N
     folder, home = _place_of(kind)
     if (code := releases.code) is None:
         raise ReleaseError(f"{title} must be a top-level class in a source file")
-    if problems := [*state_problems(state, may_have_data=True), *release_problems(kind, code)]:
+    problems = state_problems(state, may_have_data=True) + release_problems(releases, kind, code)
+    if problems:
         raise ReleaseError(str(refusal(kind, problems)))
     _check_initial_state(state)
     _check_not_moved(kind, releases, folder, home)
@@ -88,9 +88,10 @@ def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> N
         release = Release(releases.next_number, code.fingerprint())
         files = releases.files(amends)
         _check_copy(kind, code, files)
-        check_migration(earlier, Loaded(release.number, state), say)
-        for previous in latest_before(earlier, release.number):
-            check_clients(previous, state, say)
+        new = Loaded(release.number, state)
+        run_checks(
+            partial(check_migration, earlier, new, say), partial(check_clients, earlier, new, say)
+        )
         add_release(folder / release_name(release), files)
         say(f"made release {release.number} of {title}: commit {folder}")
         if amends:
@@ -236,7 +237,7 @@ def check_releasable(kind: type) -> None:
     """
     releases = Releases(kind)
     if releases.code is not None:
-        if problems := list(release_problems(kind, releases.code)):
+        if problems := release_problems(releases, kind, releases.code):
             raise ReleaseError(str(refusal(kind, problems)))
         _check_copy(kind, releases.code, releases.files())
 

@@ -1,6 +1,7 @@
 """Checks the conditions on `version` in `migrate` and `migrate_command`.
 
-It reads their source, because made-up data does not reach a step that depends on the data.
+`routes` judges the steps by running them. This also reads the usual conditions in their source,
+because made-up data does not reach a step that depends on the data.
 """
 
 import ast
@@ -101,7 +102,7 @@ def check_steps(kind: type, number: int, earlier: Sequence[tuple[int, type]]) ->
                 raise ReleaseError(
                     f"`{step.text}` in {name} skips release {skipped[0]}, which does not have "
                     f"that step. To convert its data too, write `version < {skipped[0] + 1}`. If "
-                    "the step is only for older data, compare with `==` or `in` instead"
+                    "the step only corrects how older data is converted, compare with `==` instead"
                 )
             if step.is_range:
                 _check_not_extended(kind, hook, step, earlier)
@@ -155,7 +156,7 @@ def _check_not_extended(
                 f"`{min(statements - known)}` in {kind.__name__}.{hook} skips release {version}, "
                 f"which has `{step.text}` without it. To convert its data too, move the new "
                 f"statements into a step of their own, and write `version < {version + 1}`. If "
-                "they are only for older data, compare with `==` or `in` instead"
+                "they only correct how older data is converted, compare with `==` instead"
             )
 
 

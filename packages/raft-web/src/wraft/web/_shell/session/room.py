@@ -22,6 +22,7 @@ from wraft.core import (
     OutcomeUnknown,
     RaftError,
     Refused,
+    ResultLost,
     Status,
 )
 from wraft.core.errors import QuotaExceeded
@@ -349,7 +350,8 @@ class MemberRoom(BaseRoom):
                 change.done(_as_failure(error))
 
     def _on_end(self, outcome: Any, *, is_quiet: bool = False, is_quoted: bool = False) -> None:
-        if isinstance(outcome, RaftError):
+        # A change without its result is saved, so its author must not be asked to repeat it.
+        if isinstance(outcome, RaftError) and not isinstance(outcome, ResultLost):
             queued = () if self._keeps_refused else self._node.host.queued
             discarded = [change for change in queued if change.error is outcome]
             for change in discarded:

@@ -11,7 +11,15 @@ import msgspec
 from msgspec import inspect
 
 from wraft.core import Refused
-from wraft.core.unstable import HasFields, Method, commands_of, is_array, queries_of
+from wraft.core.unstable import (
+    HasFields,
+    MappingType,
+    Method,
+    checked_type,
+    commands_of,
+    is_array,
+    queries_of,
+)
 from wraft.web._tools.builder import BuildError
 from wraft.web._view.introspection import attributes_of, refusals_of
 
@@ -37,7 +45,7 @@ def declarations(state: type) -> str:
     :raises BuildError: the State has no commands, or a type that JSON cannot represent
     """
     writer = _Writer()
-    name = writer.describe(inspect.type_info(state))
+    name = writer.describe(checked_type(state))
     proposable = (command for command in commands_of(state).values() if not command.timer_only)
     commands = [writer.method(method, "Promise<{}>") for method in proposable]
     queries = [writer.method(query, "{}") for query in queries_of(state).values()]
@@ -83,7 +91,7 @@ class _Writer:
         return f"  {kind.__name__}: {{{fields} }};"
 
     def of(self, annotation: Any) -> str:
-        return self.describe(inspect.type_info(annotation))
+        return self.describe(checked_type(annotation))
 
     def describe(self, kind: inspect.Type) -> str:
         match kind:
@@ -99,8 +107,8 @@ class _Writer:
                 return f"readonly {item if item.isidentifier() else f'({item})'}[]"
             case inspect.TupleType():
                 return f"readonly [{', '.join(map(self.describe, kind.item_types))}]"
-            case inspect.DictType() if not isinstance(kind.key_type, _NOT_KEYS):
-                return f"{{ readonly [key: string]: {self.describe(kind.value_type)} }}"
+        if isinstance(kind, MappingType) and not isinstance(kind.key_type, _NOT_KEYS):
+            return f"{{ readonly [key: string]: {self.describe(kind.value_type)} }}"
         if isinstance(kind, HasFields):
             return self._names.get(kind.cls) or self._define(kind)
         for name, kinds in _SCALARS.items():
