@@ -25,8 +25,11 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path, PurePosixPath
 from typing import Final, NamedTuple
 
+import msgspec
+
 from wraft.core.unstable import RELEASES
 from wraft.web._tools.builder import WORKERS, concurrently
+from wraft.web._tools.builder.page_python import REPORT, Report, check_runs
 from wraft.web._tools.builder.pages import static_part
 from wraft.web._tools.builder.pyodide import Pyodide
 
@@ -37,6 +40,7 @@ PACKAGES: Final = "site-packages/"
 """Names in an archive are relative to the folder of the standard library. Wheels go here."""
 
 _HOST_ONLY: Final = (
+    REPORT,
     "anyio/_backends/_trio.",
     "wraft/core/_release/authoring/",
     "wraft/web/_locales/",
@@ -66,7 +70,7 @@ _READ_METADATA: Final = "import importlib.metadata; importlib.metadata.version('
 _READ_LIBRARIES: Final = "import importlib.metadata; importlib.metadata.packages_distributions()"
 """What a member runs at its start if its State imports a library (`_release.runtime`)."""
 
-_NOT_LIBRARIES: Final = frozenset({"msgspec", "wraft", *sys.stdlib_module_names})
+_NOT_LIBRARIES: Final = frozenset({"msgspec", "wraft", *sys.stdlib_module_names}) - {"zoneinfo"}
 _NAME_AND_VERSION: Final = re.compile(rb"^(?:Name|Version): .*\n", re.MULTILINE)
 _REQUIREMENT: Final = re.compile(rb"^Requires-Dist: [^;\n]*\n", re.MULTILINE)
 
@@ -79,6 +83,7 @@ class Program(NamedTuple):
 
     wheels: Sequence[Path]
     imports: Sequence[str]  # statements that import all that it needs
+    entry: str = ""  # an app's first module
 
 
 class Archives(NamedTuple):
@@ -92,7 +97,7 @@ class Archives(NamedTuple):
 def pack(pyodide: Pyodide, shell: Program, apps: Sequence[Program]) -> Archives:
     """Compile and pack the standard library and wheels.
 
-    :raises BuildError: there is no Node.js, or Pyodide does not run in it
+    :raises BuildError: there is no Node.js, Pyodide does not run in it, or it cannot run an app
     """
     library = "/lib/python{}.{}".format(*pyodide.python.split("."))
     folder = f"{library}/{PACKAGES}".rstrip("/")
@@ -101,6 +106,8 @@ def pack(pyodide: Pyodide, shell: Program, apps: Sequence[Program]) -> Archives:
     own = [[_wheel_job(pyodide, wheel, folder) for wheel in app.wheels] for app in apps]
     wheels = list(dict.fromkeys([*common, *(job for jobs in own for job in jobs)]))
     _compile(pyodide, [stdlib, *wheels])
+    for app, jobs in zip(apps, own, strict=True):
+        check_runs(app.entry, _contents(jobs), list(map(_report, jobs)), pyodide.python)
     standard = _contents([stdlib])
     packages = _contents(common)
     available = standard | _in_packages(packages)
@@ -291,6 +298,11 @@ class _Job(NamedTuple):
 def _wheel_job(pyodide: Pyodide, wheel: Path, base: str, *, lean: bool = False) -> _Job:
     name = f"{wheel.stem}-{digest(f'{base} {lean}'.encode())}-{digest(wheel.read_bytes())}.zip"
     return _Job(wheel, _compiled(pyodide) / name, base, lean)
+
+
+def _report(job: _Job) -> Report:
+    with zipfile.ZipFile(job.target) as wheel:
+        return msgspec.json.decode(wheel.read(REPORT), type=Report)
 
 
 def _compiled(pyodide: Pyodide) -> Path:

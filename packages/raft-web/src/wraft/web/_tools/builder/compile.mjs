@@ -4,7 +4,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { text } from "node:stream/consumers";
 
 const COMPILE = `
-import ast, importlib.util, marshal, re, sys, zipfile
+import ast, builtins, importlib.util, json, marshal, re, sys, zipfile
 
 UNCHECKED_HASH = importlib.util.MAGIC_NUMBER + (1).to_bytes(4, "little") + bytes(8)
 
@@ -43,20 +43,24 @@ def compile_all(base, lean):
         def put(name, data):
             target.writestr(zipfile.ZipInfo(name), data, zipfile.ZIP_DEFLATED)
 
+        errors = {}
         for name in sorted(source.namelist()):
             data = source.read(name)
             # These modules of anyio read their own sources.
             stays = lean and name in ("anyio/__init__.py", "anyio/abc/__init__.py")
             try:
                 code = name.endswith(".py") and not stays and bytecode(data, f"{base}/{name}", lean)
-            except (SyntaxError, ValueError):
-                code = None  # for another Python; an import will raise the error
+            except (SyntaxError, ValueError) as error:
+                code = None  # It may be for another Python: see page_python.py.
+                errors[name] = getattr(error, "lineno", 1) or 1, getattr(error, "msg", str(error))
             if not (code and lean):
                 put(name, data)
             if code:
                 folder, _, file = name.rpartition("/")
                 cached = f"{folder}/__pycache__/{file[:-3]}.{sys.implementation.cache_tag}.pyc"
                 put(f"{name}c" if lean else cached.lstrip("/"), code)
+        if not lean:
+            put("python.json", json.dumps({"errors": errors, "builtins": dir(builtins)}))
 
 compile_all
 `;

@@ -165,7 +165,12 @@ def build(options: Options, say: Say) -> int:
                 house.check_releases(app.distribution, app.folder / "src", wheels)
                 out.write(f"{app.name}/{RECORD}", record_of(app))
         shell = Program(house.select(["wraft-web"], wheels), _SHELL_IMPORTS)
-        programs = [app_program(house, app.distribution, wheels, shell.wheels) for app in apps]
+        programs = [
+            app_program(house, app.distribution, wheels, shell.wheels)._replace(
+                entry=app.entry.partition(":")[0]
+            )
+            for app in apps
+        ]
         configs = write_python(
             out,
             pyodide,
