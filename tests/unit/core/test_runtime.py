@@ -2,6 +2,7 @@
 
 import shutil
 import sys
+import zoneinfo
 from importlib import invalidate_caches
 from types import SimpleNamespace
 
@@ -73,3 +74,53 @@ def test_pythons_version_matters_if_the_code_uses_its_library(monkeypatch, modul
         patch.setattr(sys, "version_info", (3, 99, 0))
         after = runtime(f"import {module}")
     assert (after.libraries, after.platform != before.platform) == (before.libraries, matters)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "source, matters", [("from zoneinfo import ZoneInfo", True), ("import datetime", False)]
+)
+def test_the_time_zone_database_counts_if_the_code_can_read_it(
+    install, tmp_path, monkeypatch, source, matters
+):
+    (folder := tmp_path / "zones").mkdir()
+    monkeypatch.setattr(zoneinfo, "TZPATH", (str(folder),))
+    seen = set()
+    for package, system in (1, "a"), (2, "a"), (2, "b"):
+        install("tzdata", package)
+        (folder / "Berlin").write_text(system)
+        seen.add(runtime(source))
+    assert len(seen) == (3 if matters else 1)
+
+
+@pytest.mark.slow
+def test_the_systems_database_does_not_count_once_the_state_has_opted_out(install, monkeypatch):
+    install("tzdata", 1)
+    monkeypatch.setattr(zoneinfo, "TZPATH", ())
+    assert runtime("import zoneinfo").libraries == runtime("import tzdata").libraries
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("has_metadata", [True, False])
+@pytest.mark.parametrize(
+    "source", ["import acme.rules", "from acme import rules", "from acme.rules.tax import RATE"]
+)
+def test_only_the_imported_part_of_a_namespace_matters(install, tmp_path, source, has_metadata):
+    def upgrade(name, version):
+        (folder := tmp_path / "acme" / name).mkdir(parents=True, exist_ok=True)
+        (folder / "__init__.py").write_text(f"VERSION = {version}")
+        if has_metadata or name == "logs":
+            install(f"acme_{name}", version)
+            (tmp_path / f"acme_{name}.dist-info/top_level.txt").write_text("acme")
+            (tmp_path / f"acme_{name}.dist-info/RECORD").write_text(f"acme/{name}/__init__.py,,")
+
+    upgrade("rules", 1)
+    upgrade("logs", 1)
+    try:
+        before = runtime(source)
+        upgrade("logs", 2)
+        assert runtime(source) == before
+        upgrade("rules", 2)
+        assert runtime(source) != before
+    finally:
+        sys.modules.pop("acme", None)
