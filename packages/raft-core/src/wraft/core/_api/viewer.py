@@ -8,6 +8,7 @@ from wraft.core._consensus.configuration import Configuration, decode_configurat
 from wraft.core._consensus.log import Snapshot
 from wraft.core._consensus.membership.other_clusters import check_app
 from wraft.core._driver.apply import apply_entry, install, noting_digest
+from wraft.core._journal.saved_log import is_saved_log
 from wraft.core._release import check_state
 from wraft.core._state_machine import StateMachine
 from wraft.core._types import CONFIGURATION, Entry, Index, Term
@@ -81,6 +82,8 @@ class Viewer(Generic[S]):
         """Replace the state, even with an older one, and set or clear `error`."""
         try:
             self._check_app(snapshot.configuration)
+            if is_saved_log(snapshot.data):
+                install(self._empty, self._machine)
             install(snapshot, self._machine)
         except RaftError as error:
             self.error, self.replay_differs = error, False

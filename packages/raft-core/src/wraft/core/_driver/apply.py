@@ -13,6 +13,7 @@ from wraft.core._driver.health import Blocked, StateHealth, active_version
 from wraft.core._driver.requests import Requests
 from wraft.core._driver.results import Results
 from wraft.core._driver.throttle import SLOW_ENTRY_SECONDS
+from wraft.core._journal.saved_log import unpack
 from wraft.core._journal.writer import ORDINARY_SECONDS, Compaction
 from wraft.core._state_machine import (
     ENTRY_INDEX,
@@ -59,7 +60,7 @@ class Applier(Struct, frozen=True):
         self.health.heal()
         try:
             install(snapshot, self.machine)
-        except UnsupportedVersion as error:
+        except (UnsupportedVersion, StateFailed) as error:
             self._stop(0, str(error), error)
         else:
             self.results.on_state_replaced()
@@ -153,10 +154,19 @@ class Applier(Struct, frozen=True):
 def install(snapshot: Snapshot, machine: StateMachine) -> None:
     """Replace the machine's state and quota with those of a snapshot.
 
+    If the snapshot is a `SavedLog`, the machine must be new, as for a cluster's first entry.
+
     :raises UnsupportedVersion: the snapshot cannot be read
+    :raises StateFailed: an entry of its saved log cannot be applied
     """
-    machine.restore(snapshot.data)
-    machine.quota.limit = snapshot.configuration.quota_bytes
+    saved = unpack(snapshot)
+    if saved.snapshot is not None:
+        machine.restore(saved.snapshot.data)
+        machine.quota.limit = saved.snapshot.configuration.quota_bytes
+    if saved.entries:
+        apply_again(saved.entries, machine)
+        if not machine.programs.is_lazy:
+            machine.programs.update_own()
 
 
 def noting_digest(entries: Sequence[Entry], machine: StateMachine) -> Iterator[Entry]:

@@ -18,6 +18,7 @@ from wraft.core._consensus.configuration import (
 )
 from wraft.core._consensus.log import Restored, Snapshot
 from wraft.core._consensus.membership.other_clusters import are_other_apps, wrong_app, wrong_mode
+from wraft.core._journal.saved_log import is_saved_log, unpack
 from wraft.core._journal.startup import append_and_wait, latest_configuration
 from wraft.core._release import check_state, releases_of
 from wraft.core._state_machine import StateMachine, Timer, decode_session_commands
@@ -44,13 +45,11 @@ async def open_draft(
     is_real = bool(stored.members) and not stored.is_draft
     if is_real and not _is_sole_member(restored, stored, config):
         raise wrong_mode("the stored data", is_draft=False)
-    snapshot = restored.snapshot
-    later = [
-        entry for entry in restored.entries if snapshot is None or entry.index > snapshot.index
-    ]
+    compacted = 0 if restored.snapshot is None else restored.snapshot.index
+    log = unpack(restored.snapshot, restored.entries[compacted - restored.base_index :])
     if is_real:
-        _require_same_code(snapshot, later, type(machine.state))
-    _load(machine, None if snapshot is None else snapshot.data, later)
+        _require_same_code(log.snapshot, log.entries, type(machine.state))
+    _load(machine, None if log.snapshot is None else log.snapshot.data, log.entries)
     if is_real:
         await _convert(storage, restored, stored)
         _log.warning("the data of member %s is a draft from now on", restored.node_id)
@@ -129,11 +128,17 @@ def promote_snapshot(
 ) -> tuple[Configuration, bytes]:
     """Return the configuration and the snapshot of a draft, as the real `state` would have them.
 
-    :raises OperationRefused: this is not a draft
+    :raises OperationRefused: this is not a draft, or its state could not be saved
     :raises InvalidState, WrongApp, UnsupportedVersion: `state` cannot take over the data
     """
     if not configuration.is_draft:
         raise OperationRefused("this backup is not a draft's, so restore it without promoting it")
+    if is_saved_log(data):
+        raise OperationRefused(
+            "this draft holds a value that cannot be stored, so it cannot be promoted. Replace "
+            "that value with a command, and promote a new backup. If the draft is lost, first "
+            "restore this backup without promoting it"
+        )
     check_state(state)
     draft = StateMachine(state, is_draft=True)
     if are_other_apps(configuration.app, draft.programs.releases.app):

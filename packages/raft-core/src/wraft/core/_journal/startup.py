@@ -34,6 +34,7 @@ from wraft.core._journal.records import (
     restore,
     synced_record,
 )
+from wraft.core._journal.saved_log import decode_saved_log, is_saved_log
 from wraft.core._journal.writer import Done, write_raised
 from wraft.core._state_machine import Contents, StateMachine
 from wraft.core._types import (
@@ -45,7 +46,7 @@ from wraft.core._types import (
     NodeId,
     Release,
 )
-from wraft.core._wire.records import Incarnation
+from wraft.core._wire.records import Incarnation, encode_record
 from wraft.core.errors import InvalidConfig, RaftError, StorageError, StorageFailed, Superseded
 from wraft.core.interfaces import Journal, Storage, TearingStorage
 
@@ -157,12 +158,15 @@ async def begin_with_snapshot(
 ) -> None:
     """Write a journal that starts with this snapshot, or finish a partial one. See `Admin`.
 
-    The snapshot replaces the first entry, so that no member can catch up without it. A journal that
-    a member has already used is left unchanged, because it may contain a vote.
+    The snapshot replaces the first entry, so that no member can catch up without it. If `data` is a
+    `SavedLog`, it replaces as many entries as that reaches. A journal that a member has already
+    used is left unchanged, because it may contain a vote.
     """
     try:
         check_node_id(node_id)
         _check_first_configuration(first)
+        saved = decode_saved_log(data) if is_saved_log(data) else None
+        index, term = (1, BOOTSTRAP_TERM) if saved is None else saved.end
         restored = restore(await _load(storage), node_id)
         if restored.snapshot or restored.entries or restored.term > BOOTSTRAP_TERM:
             return
@@ -170,22 +174,25 @@ async def begin_with_snapshot(
         if not restored.sequence:
             await append_and_wait(storage, first_record(node_id))
         sequence = max(restored.sequence, 1)
-        incarnation = Incarnation(configuration_index=1)
-        record = synced_record(sequence + 1, BOOTSTRAP_TERM, None, incarnation)
+        incarnation = Incarnation(configuration_index=index)
+        record = synced_record(sequence + 1, term, None, incarnation)
         await append_and_wait(storage, record)
         checkpoint = Checkpoint(
             id=0,
-            term=BOOTSTRAP_TERM,
+            term=term,
             voted_for=None,
-            snapshot=Snapshot(1, BOOTSTRAP_TERM, 1, first, data),
-            base_index=1,
-            base_term=BOOTSTRAP_TERM,
+            snapshot=Snapshot(index, term, index, first, data),
+            base_index=index,
+            base_term=term,
             entries=(),
-            commit_index=1,
+            commit_index=index,
             incarnation=incarnation,
         )
         record = checkpoint_record(sequence + 2, node_id, checkpoint)
         await _wait_for("checkpoint", partial(storage.checkpoint, record))
+        if saved is not None and saved.digest is not None:
+            digest = replace(saved.digest, sequence=sequence + 3)
+            await append_and_wait(storage, encode_record(digest))
     finally:
         await storage.close()
 
