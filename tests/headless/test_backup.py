@@ -13,7 +13,8 @@ import pytest
 from msgspec.structs import replace
 
 from tests.headless.conftest import only_tcp
-from tests.headless.processes import TIMEOUT, Cluster, wraft, wraft_process
+from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, wraft, wraft_process
+from tests.waiting import wait_until
 from wraft import coordination
 from wraft.coordination import Coordination
 from wraft.core import Storage
@@ -26,6 +27,27 @@ from wraft.transport.common.client_token import ClientToken
 pytestmark = only_tcp
 
 STATE = ("--state", "coordination", "--keep-tokens")
+RAFFLE = """
+from msgspec import Struct
+from wraft.core import Context, command
+
+class Raffle(Struct):
+    tickets: list[int] = []
+    winner: str = ""
+
+    @command
+    def draw(self, context: Context) -> list[int]:
+        self.tickets.append(context.random.randrange(10**9))
+        self.winner = None
+        return self.tickets
+"""
+MIGRATE = """
+    @staticmethod
+    def migrate(data, version):
+        if version < 2:
+            data["winner"] = data["winner"] or ""
+        return data
+"""
 
 
 def test_an_admin_saves_a_large_state_without_keys_and_restores_it(
@@ -60,6 +82,47 @@ def test_an_admin_saves_a_large_state_without_keys_and_restores_it(
     found = json.loads(wraft("get", "--prefix", "large/", "--json", *server).out)
     assert {entry["key"]: entry["value"] for entry in found["entries"]} == values
     restored.run("put", "alone", "yes")
+
+
+def test_a_state_that_cannot_be_stored_is_restored_and_a_release_repairs_it(
+    new_cluster: Cluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def release(source: str) -> None:
+        (tmp_path / "raffle.py").write_text(source)
+        assert wraft_process("release", state).code == 0
+
+    def draw(member: MemberProcess) -> list[int]:
+        return json.loads(member.run("propose", '{"type": "draw"}'))
+
+    state, file = "raffle:Raffle", tmp_path / "backup"
+    monkeypatch.chdir(tmp_path)
+    release(RAFFLE)
+    old, *new = (new_cluster.member(name, state=state) for name in ("old", "a", "b"))
+    for member in old, *new:
+        member.program = tmp_path
+    old.start_alone()
+    tickets = draw(old)
+    assert "cannot be stored" in old.call("snapshot").error
+    old.run("backup", file)
+    old.kill()
+
+    restore = wraft_process(
+        "restore", file, "--state", state, "--data", new[0].directory, "--alone"
+    )
+    assert restore.code == 0, restore
+    for member in new:
+        member.start()
+    *restored, added = draw(new[1])
+    assert restored == tickets
+
+    release(RAFFLE.replace("None", '""') + MIGRATE)
+    for member in new:
+        assert member.stop() == 0
+        member.start()
+    for member in new:
+        wait_until(lambda: member.status["state"]["release"] == 2)  # noqa: B023
+        assert json.loads(member.run("state")) == {"tickets": [*tickets, added], "winner": ""}
+        member.run("snapshot")
 
 
 def test_a_backup_replaces_no_file_and_leaves_no_partial_one(

@@ -58,8 +58,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a link is closed although its data cannot be copied",
         "test_a_link_is_not_closed_if_its_data_cannot_be_copied",
         "web/_shell/model/link_rotation.py",
-        "await admin.backup(timeout=_TIMEOUT)",
-        "pass",
+        "return not read_backup(backup).has_log",
+        "return True",
     ),
     Mutant(
         "a page runs on after its storage was deleted",

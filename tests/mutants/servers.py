@@ -61,6 +61,13 @@ MUTANTS: tuple[Mutant, ...] = (
         "",
     ),
     Mutant(
+        "the log of a backup keeps revoked and dropped tokens",
+        "test_only_tokens_that_are_kept_reach_any_member",
+        "core/_journal/saved_log.py",
+        "tuple(map(_without_metadata, saved.entries))",
+        "saved.entries",
+    ),
+    Mutant(
         "any token can take a backup",
         "test_an_admin_saves_a_large_state_without_keys_and_restores_it",
         "node/_member/requests.py",

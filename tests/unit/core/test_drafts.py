@@ -351,7 +351,7 @@ async def test_a_bad_value_fails_the_command_that_stored_it() -> None:
         for part in f"share (test_drafts.py, line {line})", "Board.index", "Board.columns":
             assert part in str(raised.value)
         assert node.state == Board({"todo": [Card("fine")] * 200})
-        await node.admin.backup()
+        node.admin.take_snapshot()
 
 
 async def test_nondeterminism_is_logged_with_its_line(caplog: pytest.LogCaptureFixture) -> None:

@@ -7,7 +7,7 @@ import pytest
 from msgspec import Struct
 
 from tests.waiting import eventually
-from wraft.core import CommandFailed, Node, RaftError, Refused, Stopped, command
+from wraft.core import CommandFailed, Node, OperationRefused, RaftError, Refused, Stopped, command
 from wraft.core._state_machine import (
     SessionCommands,
     StateMachine,
@@ -141,7 +141,7 @@ async def test_a_bad_value_loses_nothing_through_an_edit(is_killed: bool) -> Non
         found = await edited.read(lambda notes: (len(notes.numbers), str(notes.title)))
         assert found == (20_000, "None")
         await edited.propose(EditedNotes.rename("repaired"))
-        await edited.admin.backup()
+        edited.admin.take_snapshot()
     async with Node(EditedNotes(), storage=storage, draft=True) as edited:
         assert edited.state == EditedNotes([0] * 20_000, "repaired")
 
@@ -172,6 +172,41 @@ async def test_a_large_draft_limits_nesting_as_a_real_cluster_does() -> None:
         with pytest.raises(Refused, match="levels deep"):
             await node.propose(Notes.nest(510))
         assert node.state.tree == []
+
+
+async def restored_with_bad_value() -> tuple[bytes, MemoryStorage]:
+    storage = MemoryStorage()
+    async with Node(Notes()) as draft:
+        await grow(draft)
+        await draft.propose(Notes.rename(None))
+        backup = await draft.admin.backup()
+    await restore_backup(backup, lambda: storage, "local")
+    return backup, storage
+
+
+async def test_a_backup_with_a_bad_value_is_promoted_only_after_that_is_replaced() -> None:
+    backup, storage = await restored_with_bad_value()
+    promoted = MemoryStorage()
+    with pytest.raises(OperationRefused, match="restore this backup without promoting"):
+        await restore_backup(backup, lambda: promoted, "local", promote=Notes())
+    async with Node(Notes(), storage=storage, draft=True) as draft:
+        await draft.propose(Notes.rename("repaired"))
+        backup = await draft.admin.backup()
+    await restore_backup(backup, lambda: promoted, "local", promote=Notes())
+    async with Node(Notes(), storage=promoted) as real:
+        assert await real.read(lambda notes: notes) == Notes([0] * 10_000, "repaired")
+
+
+async def test_an_edit_cannot_undo_a_write_in_a_restored_backup() -> None:
+    _, storage = await restored_with_bad_value()
+    async with Node(CorrectedNotes(), storage=storage, draft=True) as edited:
+        with pytest.raises(RaftError, match=r"entries 1 to .* undo the edit, replace that value"):
+            await edited.read(lambda notes: notes.title)
+    async with Node(Notes(), storage=storage, draft=True) as node:
+        assert await node.read(lambda notes: str(notes.title)) == "None"
+        await node.propose(Notes.rename("repaired"))
+    async with Node(CorrectedNotes(), storage=storage, draft=True) as edited:
+        assert await edited.read(lambda notes: notes.title) == "repaired"
 
 
 async def test_a_promoted_draft_is_no_longer_marked_as_large() -> None:

@@ -235,7 +235,7 @@ async def test_a_wrong_value_is_reported_until_a_command_removes_it(kind: str) -
         assert b"milk" in ben.admin.export_json()
         assert (await ann.admin.fetch_state("ben", Careless()))[0] == 0
         with pytest.raises(StateFailed, match="replace it with a command"):
-            await ben.admin.backup()
+            ben.admin.take_snapshot()
         await ben.propose(Careless.remove_last())
         await eventually(lambda: not ben.status().state.unstorable)
         ben.admin.take_snapshot()

@@ -16,6 +16,7 @@ from anyio import run_process, to_thread
 
 from tests.headless.processes import Result, wraft
 from tests.unit.core.releases import builds_in
+from tests.waiting import eventually
 from wraft.core import Config, Node, Refused
 from wraft.core._release.authoring import compatibility
 from wraft.core.errors import InvalidState, StateFailed
@@ -615,7 +616,7 @@ async def test_a_release_keeps_an_object_in_two_places_whole(
         assert await node.propose(bank.pay(3)) == [first, 2, 3]
         assert node.state.accounts[0].payments == [first, 2, 3]
         with pytest.raises(StateFailed, match="stored in two places"):
-            await node.admin.backup()
+            node.admin.take_snapshot()
     assert await project.pay(4) == [first, 2, 3, 4]
 
 
@@ -625,4 +626,25 @@ async def test_migrate_can_separate_the_two_places(project: Project) -> None:
     project.release(INDEXED + SEPARATE)
     async with project.running() as node:
         assert await node.propose(type(node.state).pay(2)) == [1]
-        assert await node.admin.backup()
+        node.admin.take_snapshot()
+
+
+async def test_a_backup_with_an_object_in_two_places_needs_its_releases_and_is_repaired(
+    project: Project,
+) -> None:
+    project.release(INDEXED)
+    await project.pay(1)
+    project.release(with_field(INDEXED))
+    restore = await backup_of(project, 2)
+
+    (first,) = project.releases.glob("r1_*")
+    first.rename(project.folder / "lost")
+    assert first.name in await refusal_to_restore(project, restore)
+    (project.folder / "lost").rename(first)
+
+    project.release(with_field(INDEXED) + SEPARATE.replace("< 2", "< 3"))
+    assert "Restored" in (await to_thread.run_sync(project.run, restore)).out
+    async with project.running() as node:
+        await eventually(lambda: node.status().state.release == 3)
+        assert await node.propose(type(node.state).pay(3)) == [1, 2]
+        node.admin.take_snapshot()

@@ -1,7 +1,11 @@
 """A recovered cluster accepts no writes while a keeper still has the old one."""
 
+from contextlib import nullcontext
+from unittest.mock import patch
+
 import pytest
 
+from tests.unit.core.kept_cluster import Items
 from tests.unit.transport.keeper.keepers import Room, Visit, id_of, watch
 from tests.waiting import eventually
 from wraft.core import Unavailable
@@ -11,12 +15,19 @@ from wraft.core.unstable import Level, describe_fault_tolerance
 
 pytestmark = pytest.mark.real_clock
 
+WITH_LOG = "restored with a log"
+
 
 async def recover(room: Room, how: str, *, await_voters: bool = False) -> None:
     """Recover Ann's list, which lacks an item that the keeper has."""
     await room.begin("milk")
     async with room.visit("ann") as ann:
-        backup = await ann.node.admin.backup()
+        with (
+            patch.object(Items, "snapshot", side_effect=ValueError)
+            if how == WITH_LOG
+            else nullcontext()
+        ):
+            backup = await ann.node.admin.backup()
     await room.add("bob", "lost")
     ann_id = id_of("ann")
     if how == "forced":
@@ -40,7 +51,7 @@ async def refusal_of(member: Visit) -> str:
     return str(refused.value)
 
 
-@pytest.mark.parametrize("how", ["forced", "restored", "restored twice"])
+@pytest.mark.parametrize("how", ["forced", "restored", "restored twice", WITH_LOG])
 async def test_writes_wait_until_the_old_copy_is_replaced(room: Room, how: str) -> None:
     await recover(room, how)
     async with room.visit("ann") as ann:
@@ -53,6 +64,9 @@ async def test_writes_wait_until_the_old_copy_is_replaced(room: Room, how: str) 
         await ann.keep(replace=True)
         await ann.node.propose("eggs")
         items = ann.items
+    assert items[0] == "milk"
+    async with watch(room) as watcher:
+        await watcher.sees(*items)
     assert await room.add("cy", "tea") == [*items, "tea"]
 
 

@@ -394,6 +394,9 @@ async def restore_backup(
     its own id, so it and the old cluster ignore each other. To the State and to clients, this looks
     like a forced recovery. See `force_new_cluster`, also for `await_voters` and `by`.
 
+    If the backup has a log (see `Admin.backup`), each member replays it, so the program needs every
+    release that applied a part of it.
+
     :param backup: the result of `Admin.backup`
     :param open_storage: returns the member's empty storage, not yet loaded, and is called several
         times. After an error or a crash, discard the storage
@@ -402,8 +405,8 @@ async def restore_backup(
         this State's code as its release. It keeps the data and the timers, but not the tokens
     :param keep_tokens: required if the backup has client tokens. True restores them, including any
         that were revoked after the backup was taken. False drops them
-    :raises OperationRefused: the storage is not empty, there is no draft to promote, or
-        `keep_tokens` is missing; nothing was changed
+    :raises OperationRefused: the storage is not empty, `keep_tokens` is missing, or the backup to
+        promote is not a draft's or has a log; nothing was changed
     :raises WrongApp: the backup belongs to another app; nothing was changed
     :raises InvalidState: `promote` cannot take over the data; nothing was changed
     :raises UnsupportedVersion: this version cannot read the backup; nothing was changed

@@ -172,7 +172,7 @@ class StateStatus(Struct, frozen=True, kw_only=True):
     can apply it, skip it with `force_new_cluster`."""
     unstorable: str | None = None
     """Describes a value in the state that cannot be stored, such as None in a `str` field.
-    Commands and reads still work, but snapshots and backups fail until it is replaced."""
+    Commands, reads and backups still work, but snapshots fail until it is replaced."""
     undone_change: str | None = None
     """Describes the latest change that this program made to the state outside a command."""
 

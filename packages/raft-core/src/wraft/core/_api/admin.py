@@ -21,7 +21,6 @@ from wraft.core._consensus.effects import Bootstrap, OperationRequested
 from wraft.core._consensus.membership import bootstrap
 from wraft.core._driver.driver import Driver
 from wraft.core._driver.operations import OperationDone
-from wraft.core._driver.state_transfer import encode_backup
 from wraft.core._journal.startup import begin_with_snapshot
 from wraft.core._state_machine import Contents, StateMachine
 from wraft.core._types import ANY_INDEX, CLOSED, Index, NodeId
@@ -290,16 +289,18 @@ class Admin:
         encrypted nor checksummed. This member pauses as it would for a snapshot, but writes
         nothing. Restore the backup with `wraft.core.recovery.restore_backup`.
 
-        :raises StateFailed: the state cannot be saved; see `Node.read` for other errors
+        If the state holds a value that cannot be stored (`Status.state.unstorable`), the backup has
+        the latest snapshot and the log after it instead, which the restored members replay.
+
+        Raises as `Node.read` does.
         """
         await self.confirm_leader(timeout=timeout)
-        driver = self._started()
-        return encode_backup(driver.raft, driver.snapshot_of_state())
+        return self._started().backup()
 
     def export_json(self) -> bytes:
         """Return the fields of this member's state as JSON. It may be stale: see `Node.read`.
 
-        Unlike `backup`, this works while the state holds a value that cannot be stored.
+        This also works while the state holds a value that cannot be stored.
         Floats that JSON lacks become the strings "Infinity", "-Infinity" and "NaN".
 
         :raises StateFailed: JSON cannot represent the state

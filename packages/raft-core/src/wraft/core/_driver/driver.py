@@ -52,6 +52,7 @@ from wraft.core._driver.activity_log import ActivityLog
 from wraft.core._driver.apply import Applier, known_outcomes, split_forwarded
 from wraft.core._driver.audit import Audit
 from wraft.core._driver.background import Background, BackgroundRunner
+from wraft.core._driver.backup_encoding import take_backup
 from wraft.core._driver.clock_check import ClockCheck
 from wraft.core._driver.corruption import CorruptionCheck, CorruptState
 from wraft.core._driver.datagrams import OnDatagram
@@ -481,6 +482,15 @@ class Driver:
             return self.machine.snapshot()
         except Exception as error:  # `State.snapshot` is the user's code.
             raise StateFailed(self.machine.unstorable or str(error)) from error
+
+    def backup(self) -> bytes:
+        """See `Admin.backup`. Call it between steps.
+
+        :raises StateFailed: the state lacks entries, or its replay differed
+        """
+        if self.health.error is not None:
+            raise StateFailed(self.health.error)
+        return take_backup(self.raft, self.machine)
 
     def export_json(self) -> bytes:
         """See `Admin.export_json`."""

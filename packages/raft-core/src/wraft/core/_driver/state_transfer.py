@@ -14,7 +14,6 @@ from math import inf
 from typing import Final
 
 from msgspec import Struct
-from msgspec.msgpack import encode
 from msgspec.structs import replace
 
 from wraft.core._config import MAX_PROPOSAL_BYTES
@@ -30,18 +29,6 @@ _log = logging.getLogger("wraft.core")
 
 _MAX_CHUNK_BYTES: Final = MAX_PROPOSAL_BYTES - MAX_METADATA_BYTES
 """With the metadata, a chunk must still fit in a message of any transport."""
-
-
-class Backup(Struct, frozen=True, array_like=True):
-    """What `Admin.backup` encodes: the state machine, and the configuration at that point."""
-
-    configuration: Configuration
-    data: bytes
-
-
-def encode_backup(raft: RaftState, snapshot: bytes) -> bytes:
-    """Return a backup from a snapshot of the state at the applied index."""
-    return encode(Backup(configuration_at(raft, raft.applied_index), snapshot))
 
 
 def configuration_at(raft: RaftState, index: Index) -> Configuration:

@@ -34,6 +34,7 @@ from msgspec import Struct, json
 from wraft.core import NoLeader, OperationRefused, RaftError, is_keeper
 from wraft.core.errors import MissingRelease, StateFailed, StorageFull, StorageInUse
 from wraft.core.host import CLOSED
+from wraft.core.unstable import read_backup
 from wraft.transport.common import Kind, new_key
 from wraft.transport.common.cluster_key import key_bytes, kind_of
 from wraft.web._shell.model.lost_majority import is_majority_lost, members_of, needs_new_cluster
@@ -303,10 +304,8 @@ class LinkRotation:
             if all(queued.error is not None for queued in node.host.queued):
                 break
             await asyncio.sleep(_SETTLE_DELAY)
-        try:  # The new link starts from a snapshot, and the old one cannot be reopened.
-            await admin.backup(timeout=_TIMEOUT)
-        except StateFailed as error:
-            raise UncopyableState("the app has a bug that prevents copying the data") from error
+        if not await self._can_copy_state():
+            raise UncopyableState("the app has a bug that prevents copying the data")
         key = new_key(self._store.durability, self.kind)
         if not self.note(next_key=key, closed_as=node.node_id):
             raise StorageFull("this browser has no space")
@@ -323,6 +322,14 @@ class LinkRotation:
                 if not attempts_left:
                     raise
                 await asyncio.sleep(_SETTLE_DELAY)
+
+    async def _can_copy_state(self) -> bool:
+        """The new link starts from a snapshot, and the old one cannot be reopened."""
+        try:
+            backup = await self._node.admin.backup(timeout=_TIMEOUT)
+        except StateFailed:
+            return False
+        return not read_backup(backup).has_log
 
     # --- steps 2 and 3 ----------------------------------------------------------------------------
 
