@@ -67,7 +67,9 @@ class Admin:
         driver = self._started()
         driver.require_running()
         bootstrap.check_no_cluster(driver.raft)
-        driver.machine.programs.releases.require_source(is_volatile=bool(self._config.is_volatile))
+        driver.machine.programs.releases.require_releasable(
+            is_volatile=bool(self._config.is_volatile)
+        )
         driver.put(Bootstrap(cluster=token_hex(8), awaits_voters=await_voters, by=requester(by)))
 
     async def change_members(

@@ -339,7 +339,7 @@ class Node(Generic[S_co]):
                     is_volatile=is_volatile,
                     data_directory=self._environment.advice.data_directory,
                 ),
-                check_bootstrap=partial(releases.require_source, is_volatile=is_volatile),
+                check_bootstrap=partial(releases.require_releasable, is_volatile=is_volatile),
             )
             if releases.is_draft:
                 await open_draft(self._storage, restored, self._machine, self.config)

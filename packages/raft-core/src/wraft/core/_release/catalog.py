@@ -184,7 +184,7 @@ class Releases:
                 else f"{self._unreleased()}. For an experiment, pass draft=True or --draft"
             )
 
-    def require_source(self, *, is_volatile: bool) -> None:
+    def require_releasable(self, *, is_volatile: bool) -> None:
         """Refuse to start a real cluster with code that could not become its first release.
 
         That includes a State from a REPL or a notebook, which is edited all the time without any
