@@ -43,7 +43,7 @@ _SIZES: Final = {
     "listed": "keys that are listed",
     "large": "keys or Structs, for the longest wait",
     "in_flight": "writes in flight, for the longest wait",
-    "stored": "keys, for a backup and a restart",
+    "stored": "keys or items, for a backup, a restart and a guarded query",
     "items": "items in a draft and a Replica",
     "refused": "items in the State that refuses",
     "commands": "commands for StateConformance",

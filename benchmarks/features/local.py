@@ -48,6 +48,11 @@ class Items(Struct):
         """Return the text of an item."""
         return self.items[number].text
 
+    @query
+    def field(self, number: int, name: str) -> str:
+        """Return any field of an item. `getattr` keeps this from being evidently read-only."""
+        return str(getattr(self.items[number], name))
+
 
 async def _on_a_node(
     action: Callable[[Node[Items], int], Awaitable[object]],
@@ -78,6 +83,10 @@ async def _read(node: Node[Items], _number: int) -> None:
     await node.read(Items.text(0))
 
 
+async def _guarded_read(node: Node[Items], _number: int) -> None:
+    await node.read(Items.field(0, "text"))
+
+
 async def _replica_read(size: int, seconds: float) -> float:
     async def read() -> None:
         replica.read(Items.text(0))
@@ -106,6 +115,8 @@ async def local(sizes: Sizes, _data: Path) -> AsyncIterator[Cases]:
         "accepted": partial(_on_a_node, _write, sizes.refused),
         "replica-read": partial(_replica_read, sizes.items),
         "node-read": partial(_on_a_node, _read, sizes.items),
+        "guarded-read-small": partial(_on_a_node, _guarded_read, 10),
+        "guarded-read": partial(_on_a_node, _guarded_read, sizes.stored),
         "conformance-small": partial(_conformance, max(sizes.commands // 10, 1)),
         "conformance": partial(_conformance, sizes.commands),
     }

@@ -63,6 +63,11 @@ ROWS: Final = (
         peer=Peer("a tenth", "conformance-small"),
     ),
     Row("replica-read", "`Replica.read`, {items:,} items", peer=Peer("`Node.read`", "node-read")),
+    Row(
+        "guarded-read",
+        "a query that is not evidently read-only, {stored:,} items",
+        peer=Peer("10 items", "guarded-read-small"),
+    ),
     Row("refusal", "a refusal, {refused:,} items", peer=Peer("accepted", "accepted")),
     _beside_etcd("get", "`wraft get`, or `etcdctl get`"),
     _beside_etcd("connect", "connecting and one read"),
@@ -121,7 +126,8 @@ SCENES: Final = (
     Scene(
         (
             *("draft-small", "released-small", "draft", "released", "refusal", "accepted"),
-            *("replica-read", "node-read", "conformance-small", "conformance"),
+            *("replica-read", "node-read", "guarded-read-small", "guarded-read"),
+            *("conformance-small", "conformance"),
         ),
         "local:local",
         length=0.3,

@@ -101,6 +101,14 @@ def dev(tmp_path: Path) -> Iterator[Dev]:
     dev.process.wait()
 
 
+def test_the_line_that_costs_a_query_its_fast_path_is_named(dev: Dev) -> None:
+    dev.expect("Press Ctrl-C")
+    named = r"tickets\.py:17: the query Tickets\.total is not evidently read-only: `return getattr"
+    dev.edit(
+        "-> int:\n        return self.sold", "-> int:\n        return getattr(self, 'sold')", named
+    )
+
+
 def test_the_data_survives_edits_mistakes_and_ctrl_c(dev: Dev) -> None:
     dev.expect("Press Ctrl-C")
     assert dev.buy(2) == "2"

@@ -115,6 +115,24 @@ async def test_does_not_stop(raft_cluster):
         await asyncio.Event().wait()
     cluster._stop, cluster.timeout = hang, 0.1
 """
+DOUBTED = """
+import msgspec
+from wraft.core import command, query
+from wraft.testing import Replica
+
+class Counter(msgspec.Struct):
+    value: int = 0
+
+    @query
+    def get(self) -> int:
+        return getattr(self, "value")
+
+    @command
+    def add(self) -> None: ...
+
+def test_reads():
+    assert Replica(Counter()).read(Counter.get()) == 0
+"""
 ENDLESS = """
 import signal
 
@@ -160,6 +178,12 @@ def test_the_example_of_the_readme_passes_beside_pytest_asyncio(tmp_path: Path, 
     options = f"-p asyncio -p anyio --asyncio-mode={mode} -o anyio_mode=strict".split()
     outcomes, output = run_pytest(tmp_path, *options, test_example=example)
     assert outcomes == {"passed": 1}, output
+
+
+def test_the_summary_names_the_line_that_costs_a_query_its_fast_path(tmp_path: Path) -> None:
+    outcomes, output = run_pytest(tmp_path, test_doubted=DOUBTED)
+    assert outcomes == {"passed": 1, "warning": 1}, output
+    assert "test_doubted.py:11: UserWarning: the query Counter.get is not evidently" in output
 
 
 def test_clusters_end_with_their_test_also_if_it_fails(tmp_path: Path) -> None:

@@ -1,6 +1,7 @@
 """Following an error's advice literally is enough, and one error has all the advice."""
 
 import re
+import sys
 from datetime import UTC, datetime, timedelta
 from uuid import UUID
 
@@ -16,6 +17,7 @@ __all__ = ["author"]
 
 HEAD = """
 from collections import deque
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import date
 from decimal import Decimal
@@ -36,6 +38,12 @@ class Cash:
 @dataclass
 class Card:
     number: str
+
+@dataclass(frozen=True)
+class Open: ...
+
+@dataclass(frozen=True)
+class Shut: ...
 
 class Shop(Struct):
     corners: Pair[Pair[int]] | None = None
@@ -73,6 +81,17 @@ MISTAKES = {
         "parameter how .* a tag",
         TAGGED,
     ),
+    "door: Open | Shut = Open()": (
+        r"Shop.door .* `class Open\(Struct, tag=True, frozen=True\)`",
+        {
+            "@dataclass(frozen=True)\nclass Open:": "class Open(Struct, tag=True, frozen=True):",
+            "@dataclass(frozen=True)\nclass Shut:": "class Shut(Struct, tag=True, frozen=True):",
+        },
+    ),
+    "@command\n    def invite(self, guests: Iterable[str] = ()) -> None: ...": (
+        "parameter guests .* use a Sequence",
+        {"Iterable[str]": "Sequence[str]"},
+    ),
     "@command\n    def reset(self) -> Self: ...": (
         "reset is Self.* return None",
         {"-> Self": "-> None"},
@@ -105,6 +124,21 @@ def test_one_round_of_advice_is_enough(author, mistakes):
         for old, new in edits.items():
             source = source.replace(old, new)
     Node(author.load(source)())
+
+
+@pytest.mark.skipif(sys.version_info < (3, 15), reason="it has no sentinel")
+def test_a_struct_without_fields_replaces_a_sentinel(author):
+    source = f"""KEEP = sentinel("KEEP"){HEAD}
+    @command
+    def move(self, day: date | None | KEEP = KEEP) -> bool:
+        return day == KEEP
+"""
+    with pytest.raises(InvalidState, match=r"sentinel KEEP.* `class Unset\(Struct, frozen=True"):
+        Node(author.load(source)())
+    unset = "from msgspec import Struct\nclass Unset(Struct, frozen=True): ...\nKEEP = Unset()"
+    source = source.replace('KEEP = sentinel("KEEP")', unset).replace("| KEEP", "| Unset")
+    shop = author.load(source)
+    assert [Replica(shop()).propose(call) for call in (shop.move(), shop.move(None))] == [1, 0]
 
 
 def test_a_state_with_its_own_snapshot_may_have_any_annotation(author):

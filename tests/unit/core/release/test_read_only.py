@@ -26,7 +26,7 @@ from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from enum import Enum, StrEnum
 from operator import attrgetter, itemgetter
-from typing import NamedTuple, TypedDict
+from typing import NamedTuple, TypedDict, assert_never, cast
 from msgspec import Struct, structs
 from wraft.core import Refused, command, query
 
@@ -160,6 +160,8 @@ MODIFYING = [
     "found = defaultdict(lambda: self.numbers)\nfound[1].pop()",
     "found = defaultdict(list, self.rows)\nfound['a'].pop()",
     "found = dict.fromkeys('a', self.numbers)\nfound['a'].pop()",
+    "found = dict.fromkeys('a', [self.numbers])\nfound['a'][0].pop()",
+    "cast(list, self.numbers).pop()",
     "found = [self.numbers] * 2\nfound[0].pop()",
     "found = {**self.rows}\nfound['a'].pop()",
     "found = self.rows.copy()\nfound['a'].pop()",
@@ -328,6 +330,8 @@ READING = [
     "sums = {}\nfor line in self.lines: sums[1] = sums.get(1, 0) + line.cents",
     "sums = defaultdict(int)\nfor line in self.lines: sums[1] += line.cents\nreturn dict(sums)",
     "sums = dict.fromkeys(self.items, 0)\nfor key in sums: sums[key] += self.sold",
+    "sums = dict.fromkeys(Size, Decimal(0))\nfor size in sums: sums[size] += abs(self.sold)",
+    "if self.sold < 0: assert_never(self.sold)\nreturn cast(int, self.sold)",
     "sums = {key: 0 for key in self.items}\nfor key in sums: sums[key] -= self.sold",
     "hours = [0] * 24\nfor number in self.numbers: hours[number] += number",
     "groups = defaultdict(list)\nfor item in self.items.values(): groups[item.size].append(item)",

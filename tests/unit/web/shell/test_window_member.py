@@ -13,7 +13,7 @@ import pytest
 from tests.keyvalue import KeyValue
 from tests.unit.web.fake_page import FakePage
 from tests.unit.web.member_room import INTERNALS, KEY, make_member
-from wraft.core import Config, Context, Node, command
+from wraft.core import Config, Context, Node, ResultLost, command
 from wraft.core._state_machine.timeline import Contents, Timeline
 from wraft.core.errors import CommandFailed, NoLeader, RaftError, Stopped, TooLarge
 from wraft.core.events import Event, RoleChanged
@@ -72,6 +72,21 @@ async def test_a_failed_proposal_is_raised_and_reported(
     with pytest.raises(CommandFailed, match="13 is not counted"):
         await member.propose(Add(13))
     assert [type(error) for error in failures] == [CommandFailed]
+
+
+class Verbose(Counter):
+    def apply(self, command: Add, context: Context) -> Any:
+        return "x" * super().apply(command, context)
+
+
+async def test_a_change_whose_result_is_lost_is_not_reported_as_unsaved(
+    html: FakePage, failures: list[RaftError]
+) -> None:
+    async with make_node(state=Verbose()) as node:
+        member = make_member(html, node)
+        with pytest.raises(ResultLost):
+            await member.propose(Add(300_000))
+        assert (node.state.total, failures) == (300_000, [])
 
 
 async def test_an_unknown_command_is_a_type_error(

@@ -24,7 +24,7 @@ from wraft.core._values.hints import (
     records_in,
 )
 from wraft.core._values.kinds import HasFields, kind_of
-from wraft.core._values.structure import has_fields
+from wraft.core._values.structure import has_fields, is_frozen
 from wraft.core._wire.decoding import type_info
 from wraft.core.errors import InvalidState
 
@@ -48,7 +48,7 @@ _REPLACEMENTS: Final = {
     "Connection": "keep the data in fields, and write to the database from `node.observe_applied`",
     "Context": "store only the values that you need from it",
     "Callable": "use a name, and look the function up in a dict",
-    "Iterable": "use a list",
+    "Iterable": "use a Sequence or a list",
     "Iterator": "use a list",
 }
 """For the types of the standard library that people try first."""
@@ -172,10 +172,12 @@ def is_storable(hint: Any) -> bool:
 
 def _undecodable(subject: str, hint: Any, error: Exception, owner: type) -> str:
     if records := _ambiguous_union(hint):
+        options = "tag=True, frozen=True" if is_frozen(records[0]) else "tag=True"
         return (
             f"{subject} is a union of classes that cannot be told apart once they are encoded. "
             f"Make each of {', '.join(record.__name__ for record in records)} a msgspec.Struct "
-            f"with a tag, as in `class {records[0].__name__}(Struct, tag=True)`, without @dataclass"
+            f"with a tag, as in `class {records[0].__name__}(Struct, {options})`, "
+            "without @dataclass"
         )
     if isinstance(error, NameError):
         return f"{subject} has an annotation that cannot be resolved ({error}): {IMPORT_ADVICE}"
@@ -189,12 +191,22 @@ def _undecodable(subject: str, hint: Any, error: Exception, owner: type) -> str:
         )
     if Self in parts_in(hint):
         return f"{subject} uses Self, which cannot be stored or sent: write {owner.__name__}"
+    if marker := next((part for part in parts_in(hint) if _is_sentinel(part)), None):
+        return (
+            f"{subject} uses the sentinel {marker}, which cannot be stored or sent: replace it "
+            "with None, or, if None has another meaning, with a `class Unset(Struct, frozen=True)` "
+            "without fields"
+        )
     if "union" in str(error).lower():
         return (
             f"{cannot}: {error}. Use one type, or wrap each alternative in a Struct of its own, as "
             "in `class Price(Struct, tag=True)`"
         )
     return f"{cannot}: {error}. Use plain data, such as strings, lists, dicts and Structs"
+
+
+def _is_sentinel(hint: Any) -> bool:
+    return type(hint).__name__ == "sentinel"  # Python 3.14 has no such class.
 
 
 def _ambiguous_union(hint: Any) -> list[type]:

@@ -151,7 +151,7 @@ def _recursive(alias: TypeAliasType) -> UnsupportedHint:
     arguments = " and use it without [...]" if alias.__type_params__ else ""
     return UnsupportedHint(
         f"the alias {name} contains itself. Write `type {name} = Any`{arguments}, which allows all "
-        "of JSON's values. Or make it a Struct whose fields name that Struct"
+        f"of JSON's values. For a tree, use a Struct, with a field such as `children: list[{name}]`"
     )
 
 

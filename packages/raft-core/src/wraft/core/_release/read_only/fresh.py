@@ -135,8 +135,8 @@ class Fresh:
                 )
             return 1 if arguments or node.keywords else _MAX_DEPTH
         match node:
-            case ast.Call(ast.Attribute(owner, "fromkeys"), [_, ast.Constant()]):
-                return _MAX_DEPTH if self._resolve(owner) is dict else 0
+            case ast.Call(ast.Attribute(owner, "fromkeys"), [_, value]):
+                return self._depth_around([value]) if self._resolve(owner) is dict else 0
             case ast.Call(ast.Attribute(container, "get" | "setdefault"), [_, *defaults], []):
                 item = self._depth_in_place(container) - 1
                 is_unpacked = isinstance(arguments[0], ast.Starred)

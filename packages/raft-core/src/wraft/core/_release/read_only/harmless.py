@@ -25,7 +25,7 @@ import zlib
 from abc import ABC, ABCMeta
 from collections import Counter, OrderedDict, defaultdict, deque
 from enum import Enum, EnumType, Flag, IntEnum, IntFlag, ReprEnum, StrEnum
-from typing import Any, Final, Generic
+from typing import Any, Final, Generic, assert_never, cast
 from uuid import UUID, uuid3, uuid5
 
 import msgspec
@@ -91,7 +91,7 @@ _FUNCTIONS: Final = (
     *_members(re, "compile escape findall finditer fullmatch match search split sub"),
     *_members(time, "time monotonic"),
     *_members(zlib, "crc32"),
-    *(uuid3, uuid5, *VALUES, *CONTAINERS, *MAKERS, *MEASURES),
+    *(assert_never, cast, uuid3, uuid5, *VALUES, *CONTAINERS, *MAKERS, *MEASURES),
 )
 _IDS: Final = frozenset(map(id, _FUNCTIONS))
 
