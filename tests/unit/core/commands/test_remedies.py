@@ -170,6 +170,10 @@ class Diary(Struct):
         context.call_at(when, Diary.note)
 
     @command
+    def confuse(self, context: Context) -> None:
+        context.call_at(timedelta(days=1), Diary.note)
+
+    @command
     def postpone(self, context: Context, delay: timedelta) -> None:
         context.call_later(delay, Diary.note)
 
@@ -189,6 +193,11 @@ def test_a_timer_takes_a_datetime_or_a_timedelta():
     diary.propose(Diary.postpone(timedelta(minutes=2)))
     diary.advance(3600)
     assert [time - start for time in diary.state.done.values()] == [60, 120]
+
+
+def test_a_timer_for_a_duration_names_call_later():
+    with pytest.raises(CommandFailed, match="use call_later"):
+        Replica(Diary()).propose(Diary.confuse())
 
 
 def test_a_timer_needs_a_time_zone():

@@ -109,3 +109,27 @@ def test_a_removed_field_is_named_as_a_loss(author):
         author.release(shorter := source.replace("    qty: int = 0\n", ""))
     assert "no hook" not in str(refusal.value)
     assert author.release(shorter + hooks_in(str(refusal.value))).startswith("made release 2")
+
+
+def test_the_advised_hook_suits_data_from_before_the_field_existed(author):
+    source = SHOP.format(kind="list[Item]", options="")
+    author.release(source.replace("    qty: int = 0\n", ""))
+    corrected = renamed(source) + hooks_in(refusal_for(author, source))
+    assert author.release(corrected).startswith("made release 3")
+
+
+def test_a_field_that_may_be_unset_stays_optional(author):
+    source = "from msgspec import UNSET, UnsetType" + SHOP.format(kind="Item", options="")
+    author.release(source := source.replace("qty: int = 0", "qty: int | UnsetType = UNSET"))
+    with pytest.raises(ReleaseError, match=r'`field\(name="qty", default=UNSET\)`'):
+        author.release(source.replace("qty: int | ", "count: int | "))
+    with pytest.raises(ReleaseError, match="cannot load the data of release 1"):
+        author.release(source.replace(" = UNSET", ""))
+
+
+def test_several_renamed_fields_are_paired_by_name_and_called_a_guess(author):
+    source = SHOP.format(kind="Item", options="")
+    author.release(source.replace("name: str", "first: str\n    last: str"))
+    with pytest.raises(ReleaseError, match="these pairs are a guess") as refusal:
+        author.release(source.replace("name: str", "last_name: str\n    first_name: str"))
+    assert '["first_name"] = data["held"].pop("first")' in str(refusal.value)

@@ -12,6 +12,7 @@ from msgspec import Struct
 from wraft.core import command
 
 OLD = {{1}}
+NAMES = {{"todo": "open"}}
 
 class Shop(Struct):
     price: int = 0
@@ -61,6 +62,30 @@ def test_a_step_that_skips_a_release_is_refused(at_release_2, hook, body):
         at_release_2.release(shop("note: str = ''", **{hook: body}))
     advised = shop("note: str = ''", **{hook: f"if version < 3: {TO_CENTS}"})
     assert at_release_2.release(advised).startswith("made release 3")
+
+
+@pytest.mark.parametrize("version", [1, 2])
+@pytest.mark.parametrize(
+    "step",
+    [
+        "data['note'] = 'open' if data['note'] == 'todo' else data['note']",
+        "data['note'] = NAMES.get(data['note'], data['note'])",
+        "data['note'] = data['note'].lower()",
+        "data['note'] = data['note'].strip()",
+        "data['note'] = data['note'].removeprefix('#')",
+        "data['price'] = max(0, data['price'])",
+        "data['price'] = data['price'] - (data['price'] == 4711)",
+    ],
+)
+def test_so_is_one_that_changes_only_some_values(author, version, step):
+    author.release(shop("note: str = ''"))
+    author.release(shop("note: str = ''; extra: int = 0"))
+    with pytest.raises(ReleaseError, match="migrate skips a release"):
+        author.release(
+            shop("note: str = ''; extra: int = 0", migrate=f"if version == {version}: {step}")
+        )
+    advised = shop("note: str = ''; extra: int = 0", migrate=f"if version < 3: {step}")
+    assert author.release(advised).startswith("made release 3")
 
 
 def test_a_release_that_was_never_deployed_can_be_discarded_instead(at_release_2):

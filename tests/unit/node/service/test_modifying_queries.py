@@ -3,6 +3,7 @@
 import asyncio
 import time
 from collections.abc import AsyncIterator
+from dataclasses import dataclass, field
 from math import inf
 from typing import Any
 
@@ -199,3 +200,30 @@ class Pile:
 async def test_if_states_cannot_be_compared_each_query_gets_a_fresh_one() -> None:
     async with member(Pile()) as node:
         assert await asyncio.gather(*(node.read(Pile.top) for _ in range(5))) == [3] * 5
+
+
+@dataclass
+class Order:
+    prices: list[int] = field(default_factory=list)
+
+    def total(self) -> int:
+        return vars(self).setdefault("_total", sum(self.prices))
+
+
+class Orders(msgspec.Struct):
+    orders: dict[str, Order] = {}
+
+    @command
+    def add(self, price: int) -> None:
+        self.orders.setdefault("a", Order()).prices.append(price)
+
+    @query
+    def total(self) -> int:
+        return self.orders["a"].total()
+
+
+async def test_a_result_that_a_query_keeps_outside_the_fields_is_forgotten() -> None:
+    async with member(Orders()) as node:
+        for total in 10, 20, 30:
+            await node.propose(Orders.add(10))
+            assert await node.read(Orders.total) == total

@@ -1,10 +1,10 @@
 """The deterministic environment of a command: its sender, time, random numbers and timers."""
 
 from collections.abc import Callable, MutableSequence, Sequence
-from datetime import datetime, timedelta
+from datetime import date, datetime, timedelta
 from math import isfinite
 from random import Random
-from typing import Any, Final, ParamSpec, TypeVar
+from typing import Any, Final, ParamSpec, TypeVar, cast
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -182,7 +182,12 @@ class Context:
                     "differently: give it a zone, as with .replace(tzinfo=UTC)"
                 )
             when = when.timestamp()
-        if not isfinite(when) or (when < 1e8 and self.now > 1e9):  # 1973 and 2001
+        elif isinstance(cast("object", when), date | timedelta):
+            raise TypeError(
+                f"when is a {type(when).__name__}, but must be a datetime with a time zone, or "
+                "seconds since 1970. For a duration, use call_later"
+            )
+        elif not isfinite(when) or (when < 1e8 and self.now > 1e9):  # 1973 and 2001
             raise ValueError(f"when is {when}, but must be seconds since 1970: context.now + delay")
         return self._set_timer(when, command, args, kwargs, is_duration=False)
 

@@ -31,7 +31,8 @@ class _Verdict(Enum):
     UNCHANGED = auto()
     CHANGED = auto()
     UNKNOWN = auto()
-    """The mirror was replaced, but may have been equal: a custom snapshot can have any order."""
+    """The mirror was replaced, but its data may have been equal: a custom snapshot can have any
+    order, and an attribute that is not a field may be a cache."""
 
 
 class _Job:
@@ -211,7 +212,8 @@ class QueryGuard:
     def _compare(self, before: tuple[int, int]) -> _Verdict:
         started = time.monotonic()
         for mirror in self._programs.mirrors:
-            mirror.check()
+            if not mirror.check():
+                mirror.drop_caches()
         if (after := self._repairs()) == before:
             self._comparison_seconds = time.monotonic() - started
             return _Verdict.UNCHANGED

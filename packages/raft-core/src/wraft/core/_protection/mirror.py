@@ -9,6 +9,7 @@ import logging
 from collections.abc import Callable
 from contextlib import suppress
 from copy import deepcopy
+from functools import cache
 from math import inf
 from typing import Any, Final
 
@@ -18,9 +19,11 @@ from wraft.core._context import Context
 from wraft.core._protection.shared_globals import AliasGuard
 from wraft.core._values.copying import copy_into, copy_of
 from wraft.core._values.cycles import encode
-from wraft.core._values.equality import compare_alike, differing_fields
+from wraft.core._values.equality import compare_alike, differing_fields, find_difference
+from wraft.core._values.hints import records_in
 from wraft.core._values.schema import CommandDecoder
 from wraft.core._values.serializer import serializer_of
+from wraft.core._values.structure import has_fields
 from wraft.core.errors import InvalidState
 from wraft.core.interfaces import ComparedState, SnapshotState, State
 
@@ -52,6 +55,11 @@ def private_copy(state: State) -> State:
             "connections from `Node.observe_applied`. For a library's object that exists only in "
             "memory, see docs/how_to/wrap_a_library.md"
         ) from error
+
+
+@cache
+def _has_attribute_dicts(kind: type) -> bool:
+    return any(has_fields(record) and record.__dictoffset__ for record in records_in(kind))
 
 
 class Mirror:
@@ -140,6 +148,14 @@ class Mirror:
         """Undo and report any difference. Return whether there was one."""
         with long_step(self._on_progress) as meter:
             return self._check(meter)
+
+    def drop_caches(self) -> None:
+        """Reload if an attribute that is not a field differs, which no encoding shows."""
+        if self._is_custom or not _has_attribute_dicts(type(self.state)):
+            return
+        with suppress(Exception), long_step(self._on_progress) as meter:  # The user's values.
+            if find_difference(self.state, self._private, "", meter=meter) is not None:
+                self.reload()
 
     def _check(self, meter: ProgressMeter) -> bool:
         state, private = self.state, self._private

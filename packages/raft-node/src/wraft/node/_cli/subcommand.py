@@ -41,8 +41,9 @@ EXIT_CODES: Final = (
     "Exit codes: 0 success; 1 refused or failed, nothing was changed; 2 usage error; 3 no member "
     "is running there; 4 outcome unknown; 5 no leader, nothing was changed; 6 this member was "
     "removed; 7 no such key (get); 8 a copy of this member's data has been used; 9 the lock was "
-    "lost; 10 the cluster is degraded (status); 11 permission denied; 20 another program holds the "
-    "lock. Otherwise, `lock` exits with the exit code of its command."
+    "lost; 10 the cluster is degraded (status); 11 permission denied; 12 applied, but the result "
+    "is lost, so do not repeat it; 20 another program holds the lock. Otherwise, `lock` exits "
+    "with the exit code of its command."
 )
 
 

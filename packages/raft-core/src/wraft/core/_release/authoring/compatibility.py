@@ -24,7 +24,7 @@ from wraft.core._release.authoring.examples import (
 )
 from wraft.core._release.authoring.losses import check_commands_survive, check_state_survives
 from wraft.core._release.authoring.meanings import changed_meaning, classes_in, namesakes
-from wraft.core._release.authoring.renames import conversion, stored_names
+from wraft.core._release.authoring.renames import conversion, has_several_renames, stored_names
 from wraft.core._release.authoring.routes import differing_routes
 from wraft.core._release.authoring.steps import check_steps, condition_for, converts_again
 from wraft.core._release.catalog import app_name_of_class
@@ -240,7 +240,7 @@ def _check_states(old: Loaded, new: Loaded, condition: str, say: Say) -> None:
             if is_from_migrate:
                 message += ".\n"
             else:
-                message += _advice("migrate", type(old.state), type(new.state), condition)
+                message += _advice("migrate", old, type(new.state), condition)
             if place and cause:
                 message += f"\nThis data was made up: {decode_builtins(data)}"
                 message += (
@@ -249,10 +249,12 @@ def _check_states(old: Loaded, new: Loaded, condition: str, say: Say) -> None:
             raise ReleaseError(message) from error
 
 
-def _advice(hook: str, old: Any, new: Any, condition: str) -> str:
+def _advice(hook: str, release: Loaded, new: Any, condition: str) -> str:
     """Return the end of an error's sentence, with a hook that is written for these types."""
     variable, result = _HOOKS[hook]
-    step = conversion(old, new, variable) or [f"...  # Convert the {variable} here."]
+    old = type(release.state) if hook == "migrate" else types_of_apply(release.state)[0]
+    step = conversion(old, new, variable, has_older=release.number > 1)
+    step = step or [f"...  # Convert the {variable} here."]
     lines = [
         "@staticmethod",
         f"def {hook}({variable}: dict, version: int) -> {result}:",
@@ -266,6 +268,8 @@ def _advice(hook: str, old: Any, new: Any, condition: str) -> str:
             "\nIf you have only renamed it, you need no hook, and old clients keep working: import "
             f"`field` from msgspec, and {', and '.join(declarations)}.\n"
         )
+    if has_several_renames(old, new):
+        advice += "\nCheck which new name belongs to which old one: these pairs are a guess.\n"
     return advice
 
 
@@ -289,7 +293,7 @@ def _check_commands(old: Loaded, new: Any, condition: str, say: Say) -> None:
                 f"The State no longer accepts the command {example} of release {old.number} "
                 f"({reason}), which pending changes, timers and old clients may still have. "
                 "Convert it in `migrate_command`, or return None there to drop it"
-                + _advice("migrate_command", old_type, new_type, condition)
+                + _advice("migrate_command", old, new_type, condition)
             ) from error
         _check_defaults(old, type(new), example, command, condition)
 

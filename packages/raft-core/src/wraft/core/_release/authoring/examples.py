@@ -7,7 +7,7 @@ from typing import Any
 import msgspec
 from msgspec import inspect, msgpack
 
-from wraft.core._values.annotations import is_array, omits_defaults
+from wraft.core._values.annotations import is_array, may_be_unset, omits_defaults
 from wraft.core._values.kinds import HasFields, MappingType, kind_of
 from wraft.core._values.schema import as_key, decode_builtins
 from wraft.core.interfaces import SnapshotState
@@ -85,7 +85,13 @@ def _objects(kind: HasFields, above: tuple[type, ...]) -> list[Any]:
         names = [kind.tag_field, *names]
         columns = [[kind.tag], *columns]
     rows = _rows(columns)
-    return rows if is_array(kind) else [dict(zip(names, row, strict=True)) for row in rows]
+    if is_array(kind):
+        return rows
+    objects = [dict(zip(names, row, strict=True)) for row in rows]
+    unset = {f.encode_name for f in kind.fields if not f.required and may_be_unset(f)}
+    if unset and objects:
+        objects.append({name: value for name, value in objects[0].items() if name not in unset})
+    return objects
 
 
 def _rows(columns: list[list[Any]]) -> list[list[Any]]:

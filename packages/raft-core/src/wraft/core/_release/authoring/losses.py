@@ -165,6 +165,15 @@ class _Change:
         return [] if converted is None else list(_parts(converted, self._new, ""))
 
 
+def with_each(stored: Any, kind: Any, value: str | float) -> Any:
+    """Return a copy of stored data with this value in place of every string, or of every number."""
+    kinds = {str: (inspect.StrType,), int: (inspect.IntType, inspect.FloatType)}
+    replaced = kinds.get(type(value), (inspect.FloatType,))
+    return _edited(
+        stored, type_or_any(kind), lambda old, part: value if isinstance(part, replaced) else old
+    )
+
+
 def first_difference(left: object, right: object, kind: Any, ignored: set[str]) -> str | None:
     """Describe the first part in which two values of this type differ, or return None.
 

@@ -34,14 +34,24 @@ def stored_names(old: Any, new: Any) -> list[str]:
                 arguments += f", default={_spelling(heir.default)}"
             elif callable(factory := heir.default_factory):
                 arguments += f", default_factory=lambda: {_spelling(factory())}"
+            elif not heir.required:
+                arguments += ", default=UNSET"
             owner = after.cls.__name__
             declarations.append(f"give {owner}.{heir.name} the default `field({arguments})`")
     return list(dict.fromkeys(declarations))
 
 
-def conversion(old: Any, new: Any, variable: str) -> list[str]:
-    """Return the lines that rename or drop those fields in stored data, or none if it has none."""
-    writer = _Writer()
+def has_several_renames(old: Any, new: Any) -> bool:
+    """Whether a class has renamed several fields, so that the advice may confuse them."""
+    return any(sum(bool(heir) for _, heir in _heirs(*pair)) > 1 for pair in _records(old, new))
+
+
+def conversion(old: Any, new: Any, variable: str, *, has_older: bool) -> list[str]:
+    """Return the lines that rename or drop those fields in stored data, or none if it has none.
+
+    :param has_older: they also get the data of earlier releases, which may lack any field
+    """
+    writer = _Writer(has_older=has_older)
     lines = writer.convert(type_or_any(old), type_or_any(new), variable, 1)
     return [*writer.functions, *lines]
 
@@ -49,7 +59,8 @@ def conversion(old: Any, new: Any, variable: str) -> list[str]:
 class _Writer:
     """Follows two types side by side. `value` is the expression for the stored value there."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, has_older: bool) -> None:
+        self._has_older = has_older
         self.functions: list[str] = []
         """One for each class that contains itself."""
         self._names: dict[int, str] = {}
@@ -105,7 +116,7 @@ class _Writer:
             else:
                 inner.append(f'del {value}["{name}"]  # This discards its data.')
             is_optional = not field.required and (omits_defaults(old) or may_be_unset(field))
-            lines += _under(f'"{name}" in {value}' if is_optional else "", inner)
+            lines += _under(f'"{name}" in {value}' if is_optional or self._has_older else "", inner)
         return lines
 
 
@@ -123,10 +134,11 @@ def _heirs(old: HasFields, new: HasFields) -> Iterator[tuple[inspect.Field, insp
     for place, lost in enumerate(old.fields):
         if lost.encode_name not in new_names:
             alike = [field for field in gained if type(field.type) is type(lost.type)]
-            in_place = (
-                field for field in alike if field is new.fields[min(place, len(new.fields) - 1)]
+            alike.sort(key=lambda field: field is not new.fields[min(place, len(new.fields) - 1)])
+            similar = (
+                field for field in alike if lost.name in field.name or field.name in lost.name
             )
-            if heir := next(in_place, next(iter(alike), None)):
+            if heir := next(similar, next(iter(alike), None)):
                 gained = [field for field in gained if field is not heir]
             yield lost, heir
 

@@ -5,19 +5,26 @@ previous release. It does not if a new step skips some release, however its cond
 or if a step was reverted, or made on only one of two merged branches.
 """
 
-from collections.abc import Iterator
-from typing import Any
+from collections.abc import Iterable, Iterator
+from types import CodeType, FunctionType
+from typing import Any, Final
 
 from msgspec import DecodeError, msgpack
 
 from wraft.core._commands import types_of_apply
+from wraft.core._protection.reachable import Author, is_code, walk
 from wraft.core._release.authoring import Loaded
 from wraft.core._release.authoring.examples import example_commands, example_states
-from wraft.core._release.authoring.losses import first_difference
+from wraft.core._release.authoring.losses import first_difference, with_each
 from wraft.core._values.annotations import type_or_any, types_in
-from wraft.core._values.kinds import HasFields
+from wraft.core._values.kinds import COLLECTIONS, HasFields
 from wraft.core._values.schema import StateDecoder, decode_builtins
+from wraft.core._values.structure import parts_of
 from wraft.core.interfaces import SnapshotState
+
+_UNTIDY: Final = (" Two  words, Ü. ", "", 0, -7, 10**9 + 7, 1.23456789)
+"""Values that a step which cleans data would change."""
+_MAX_CONSTANTS: Final = 100
 
 
 def differing_routes(old: Loaded, previous: Loaded, new: Loaded) -> Iterator[tuple[str, str]]:
@@ -41,7 +48,8 @@ def _routes_of_data(old: Loaded, previous: Loaded, new: Loaded) -> Iterator[tupl
     if isinstance(previous.state, SnapshotState) or isinstance(new.state, SnapshotState):
         return
     first, second = (StateDecoder(type(each.state), each.number) for each in (previous, new))
-    for data, _ in example_states(old.state):
+    examples = (decode_builtins(data) for data, _ in example_states(old.state))
+    for data in map(msgpack.encode, _varied(examples, "migrate", old, new)):
         try:
             direct = second.decode(data, old.number)
             between = msgpack.encode(first.decode(data, old.number))
@@ -56,12 +64,43 @@ def _routes_of_commands(old: Loaded, previous: Loaded, new: Loaded) -> Iterator[
         converted = msgpack.encode(hook(decode_builtins(msgpack.encode(command)), version))
         return msgpack.decode(converted, type=types_of_apply(release.state)[0])  # noqa: TID251 - our own
 
-    for command, _ in example_commands(types_of_apply(old.state)[0]):
+    examples = (command for command, _ in example_commands(types_of_apply(old.state)[0]))
+    for command in _varied(examples, "migrate_command", old, new):
         try:
             direct = convert(command, old.number, new)
             yield direct, convert(convert(command, old.number, previous), previous.number, new)
         except Exception:  # noqa: BLE001, S112 - as above, or the user's hook has dropped it
             continue
+
+
+def _varied(examples: Iterable[Any], hook: str, old: Loaded, new: Loaded) -> Iterator[Any]:
+    """Yield each example, and then with the values for which a step may be waiting."""
+    values: list[Any] = [*_UNTIDY, *_constants_of(type(new.state), hook)[:_MAX_CONSTANTS]]
+    examples = list(examples)
+    yield from examples
+    for example in examples:
+        yield from (with_each(example, _type_for(hook, old), value) for value in values)
+
+
+def _constants_of(kind: type, hook: str) -> list[Any]:
+    """Return the strings and numbers that a hook, its helpers and its tables have."""
+    author = Author.of(kind)
+
+    def enters(value: object) -> bool:
+        if isinstance(value, FunctionType | type):
+            return author.wrote(value.__module__)
+        return is_code(value) or type(value) in (*COLLECTIONS, str, int, float)
+
+    found = [value for value, _ in walk([getattr(kind, hook, None)], enters)]
+    for value in found:
+        if isinstance(code := getattr(value, "__code__", value), CodeType):
+            found += code.co_consts
+        elif type(value) in COLLECTIONS:
+            found += parts_of(value)
+        if len(found) > 10 * _MAX_CONSTANTS:  # This also ends a cycle.
+            break
+    constants = dict.fromkeys(value for value in found if type(value) in (str, int, float))
+    return [value for value in constants if isinstance(value, str) or abs(value) < 2**62]
 
 
 def _unknown_to_one_route(old: Any, previous: Any, new: Any) -> set[str]:

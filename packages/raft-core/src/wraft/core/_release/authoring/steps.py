@@ -1,7 +1,7 @@
 """Checks the conditions on `version` in `migrate` and `migrate_command`.
 
 `routes` judges the steps by running them. This also reads the usual conditions in their source,
-because made-up data does not reach a step that depends on the data.
+because made-up data may not reach a step that depends on the data.
 """
 
 import ast
