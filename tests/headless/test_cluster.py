@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-import random
 import sys
 import threading
 from contextlib import suppress
 from pathlib import Path
+from statistics import NormalDist
 from typing import Literal
 
 import anyio
@@ -208,14 +208,12 @@ def test_invalid_arguments_are_refused(tmp_path: Path) -> None:
         LocalCluster(Counter(), directory=tmp_path)  # type: ignore[arg-type]
 
 
-hidden_random = random  # An assignment hides it from the check at the start.
-
-
 class Dice(Struct):
     throws: list[float] = []
 
     def apply(self, command: bool, context: Context) -> None:
-        self.throws.append(hidden_random.random() if command else 1.0)
+        # The check at the start does not look into libraries.
+        self.throws += NormalDist().samples(1) if command else [1.0]
 
 
 async def test_a_mistake_of_the_state_fails_the_command_that_makes_it(tmp_path: Path) -> None:

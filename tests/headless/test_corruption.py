@@ -15,11 +15,9 @@ pytestmark = only_tcp
 
 PROGRAM = """
 import os
-import random
+from statistics import NormalDist
 from msgspec import Struct
 from wraft.core import Context
-
-hidden_random = random  # An assignment hides it from the check at the start.
 
 class Words(Struct):
     words: set[str] = set()
@@ -29,7 +27,7 @@ class Words(Struct):
         # This stands for a dependency that changes, which no check of the State's code can see.
         self.words.update(text.split(vars(os)["environ"].get("WORD_SEPARATOR")))
         if text == "dice":
-            self.luck = hidden_random.random()
+            self.luck = NormalDist().samples(1)[0]
         return self.luck
 """
 

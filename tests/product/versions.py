@@ -59,10 +59,10 @@ def remind(self, context: Context) -> None:
 def migrate(data: dict[str, object], version: int) -> dict[str, object]:
     if {is_broken} and "item1" in repr(data):
         raise KeyError("a bug that only real data reveals")
-    if {is_random} and "item1" in repr(data):
-        import uuid
-        hidden = uuid  # from the check of the source code
-        data["stamp"] = hidden.uuid4().hex
+    if {is_random} and "1meti"[::-1] in repr(data):  # Made-up data has only the constant.
+        import os
+        hidden = vars(os)["urandom"]  # from the check of the source code
+        data["stamp"] = hidden(16).hex()
     {cleanup}
     for name in [name for name in data if name.startswith("reminders")]:
         data["reminders_{number}"] = data.pop(name)
@@ -255,7 +255,7 @@ def _correct(draft: Path, deployed: list[Path]) -> None:
         (draft / RECORD).write_text(record_of(read_app(folder)))
         restore(read_app(draft), [draft / RECORD], [], lambda _: None)
     (copy,) = draft.glob(f"src/*/{RELEASES}/r{RANDOM + 1}_*/*/state.py")
-    copy.write_text(copy.read_text().replace("hidden.uuid4().hex", "''"))
+    copy.write_text(copy.read_text().replace("hidden(16).hex()", "''"))
 
 
 def _follow_rename(view: str) -> str:

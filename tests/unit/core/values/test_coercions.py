@@ -35,7 +35,7 @@ from tests.unit.core.replay import Site
 from tests.unit.core.state_machine.values import KINDS, SHAPES, Kind, Shape, in_cents
 from wraft.core import Context, Refused, command
 from wraft.core._values.equality import difference
-from wraft.core.errors import CommandFailed, InvalidState, NondeterminismError, OutcomeUnknown
+from wraft.core.errors import CommandFailed, InvalidState, NondeterminismError, ResultLost
 from wraft.testing import Replica
 
 T = TypeVar("T")
@@ -224,7 +224,7 @@ def as_result(case: Case) -> tuple[Any, Any]:
     cls = Shape({}).define(None, give=command(give))
     try:
         return sent, describe(replica_of(cls).propose(cls.give()), annotation)
-    except (CommandFailed, OutcomeUnknown) as error:
+    except (CommandFailed, ResultLost) as error:
         raise Rejected from error
 
 

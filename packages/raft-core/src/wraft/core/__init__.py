@@ -9,6 +9,14 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
+# Pyodide comes with an older msgspec, which nothing compares with our requirements.
+if tuple(map(int, msgspec.__version__.split(".")[:2])) < (0, 22):
+    raise ImportError(
+        f"WRaft does not support msgspec {msgspec.__version__}, which can crash the interpreter or "
+        'fail to migrate data. Install "msgspec>=0.22" from PyPI. In a page, do not load '
+        "Pyodide's own msgspec first: see examples/plain_page"
+    )
+
 from wraft.core._commands import NEW_ID, Call, Query, QueryOf, command, is_call, query
 from wraft.core._config import STABLE, Config
 from wraft.core._context import Context, StableRandom
@@ -31,14 +39,6 @@ from wraft.core.errors import (
     Unavailable,
 )
 from wraft.core.interfaces import Journal, State, Storage, Transport
-
-# Pyodide comes with an older msgspec, which nothing compares with our requirements.
-if tuple(map(int, msgspec.__version__.split(".")[:2])) < (0, 22):
-    raise ImportError(
-        f"WRaft does not support msgspec {msgspec.__version__}, which can crash the interpreter or "
-        'fail to migrate data. Install "msgspec>=0.22" from PyPI. In a page, do not load '
-        "Pyodide's own msgspec first: see examples/plain_page"
-    )
 
 if TYPE_CHECKING:
     from wraft.core._api.admin import Admin

@@ -20,12 +20,12 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from decimal import Decimal
 from functools import partial
+from importlib import import_module
 from typing import Any, Final
 
 import msgspec
 from msgspec import inspect as types
 
-from wraft.core.unstable import ARRAYS, checked_type, members_of, parameter_hints
 from wraft.web._i18n.language import current
 from wraft.web._i18n.numbers import editable_text, is_typed_in, readings
 from wraft.web._view import field_errors as errors
@@ -115,7 +115,7 @@ class _Parameter:
         self._handler = handler
         self._name = name
         self._hint = _hint(handler, name)
-        kinds = _alternatives(checked_type(self._hint))
+        kinds = _alternatives(_core().checked_type(self._hint))
         lists = [kind for kind in kinds if isinstance(kind, types.CollectionType)]
         self._list = lists[0] if lists else None
         self._takes_only_list = kinds == lists
@@ -201,7 +201,7 @@ class _Parameter:
             except msgspec.ValidationError as error:
                 problem = problem if problem and spelling is None else str(error)
                 continue
-            items = result if isinstance(result, ARRAYS) else [result]
+            items = result if isinstance(result, _core().ARRAYS) else [result]
             if any(isinstance(x, (float, Decimal)) and not Decimal(x).is_finite() for x in items):
                 raise _Invalid(errors.not_a_number(is_whole=False))
             return result
@@ -225,6 +225,11 @@ class _Parameter:
         return errors.not_of_type(kinds[0] if kinds else types.NoneType(), value)
 
 
+def _core() -> Any:
+    """`import wraft.web` does not load the core, which a view needs only once it runs."""
+    return import_module("wraft.core.unstable")
+
+
 def _parameters(handler: Callable[..., object]) -> Mapping[str, inspect.Parameter]:
     try:
         return inspect.signature(handler, annotation_format=Format.FORWARDREF).parameters
@@ -236,7 +241,8 @@ def _hint(handler: Callable[..., object], name: str) -> Any:
     while isinstance(handler, partial):
         handler = handler.func
     is_annotated = isinstance(handler, type) or inspect.isroutine(inspect.unwrap(handler))
-    hint = parameter_hints(handler if is_annotated else type(handler).__call__).get(name, Any)
+    function = handler if is_annotated else type(handler).__call__
+    hint = _core().parameter_hints(function).get(name, Any)
     if isinstance(hint, NameError):
         raise TypeError(
             f"The field {name} cannot be converted, because the annotation of its parameter is "
@@ -247,7 +253,8 @@ def _hint(handler: Callable[..., object], name: str) -> Any:
 
 def _alternatives(kind: types.Type) -> list[types.Type]:
     """Return the members of a union, other than None."""
-    return [member for member in members_of(kind) if not isinstance(member, types.NoneType)]
+    members = _core().members_of(kind)
+    return [member for member in members if not isinstance(member, types.NoneType)]
 
 
 def _spellings(value: object) -> Iterator[object]:

@@ -25,7 +25,7 @@ from wraft.core._release.authoring.examples import (
 from wraft.core._release.authoring.losses import check_commands_survive, check_state_survives
 from wraft.core._release.authoring.meanings import changed_meaning, classes_in, namesakes
 from wraft.core._release.authoring.renames import conversion, has_several_renames, stored_names
-from wraft.core._release.authoring.routes import differing_routes
+from wraft.core._release.authoring.routes import differing_routes, varied_states
 from wraft.core._release.authoring.steps import check_steps, condition_for, converts_again
 from wraft.core._release.catalog import app_name_of_class
 from wraft.core._values.equality import difference
@@ -105,7 +105,7 @@ def _check_data(earlier: Sequence[Loaded], release: Loaded, upcoming: int, say: 
     kind = type(new)
     for old in earlier:
         if hasattr(kind, "migrate"):
-            _check_determinism(kind, old.state, old.number)
+            _check_determinism(old, release)
         condition = condition_for(old.number, upcoming)
         _check_states(old, release, condition, say)
         check_state_survives(old.state, old.number, kind, condition)
@@ -211,10 +211,11 @@ def _uses(state: Any) -> dict[_Use, Sequence[Any]]:
     }
 
 
-def _check_determinism(kind: type, old: Any, number: int) -> None:
-    """Run `migrate` on examples of the State of release `number`."""
-    for data, _ in example_states(old):
-        if error := check_migrate(kind, decode_builtins(data), number):
+def _check_determinism(old: Loaded, new: Loaded) -> None:
+    """Run `migrate` on examples of an earlier State."""
+    kind = type(new.state)
+    for data in varied_states(old, new):
+        if error := check_migrate(kind, data, old.number):
             raise ReleaseError(  # The advice after the first sentence is meant for commands.
                 f"{kind.__name__}.migrate is not deterministic: {error.partition('. ')[0]}. "
                 "Compute new values only from `data` and constants, and sort any sets"

@@ -40,6 +40,12 @@ def differing_routes(old: Loaded, previous: Loaded, new: Loaded) -> Iterator[tup
                 break
 
 
+def varied_states(old: Loaded, new: Loaded) -> Iterator[Any]:
+    """Yield made-up data of a release, also with the values that the new `migrate` looks for."""
+    examples = (decode_builtins(data) for data, _ in example_states(old.state))
+    return _varied(examples, "migrate", old, new)
+
+
 def _type_for(hook: str, release: Loaded) -> Any:
     return type(release.state) if hook == "migrate" else types_of_apply(release.state)[0]
 
@@ -48,8 +54,7 @@ def _routes_of_data(old: Loaded, previous: Loaded, new: Loaded) -> Iterator[tupl
     if isinstance(previous.state, SnapshotState) or isinstance(new.state, SnapshotState):
         return
     first, second = (StateDecoder(type(each.state), each.number) for each in (previous, new))
-    examples = (decode_builtins(data) for data, _ in example_states(old.state))
-    for data in map(msgpack.encode, _varied(examples, "migrate", old, new)):
+    for data in map(msgpack.encode, varied_states(old, new)):
         try:
             direct = second.decode(data, old.number)
             between = msgpack.encode(first.decode(data, old.number))
