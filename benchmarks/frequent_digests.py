@@ -4,8 +4,8 @@ import runpy
 from math import inf
 from unittest.mock import patch
 
-from wraft.core._driver import corruption
+from wraft.core._driver.agreement import pacer
 
 if __name__ == "__main__":
-    with patch.multiple(corruption, DIGEST_BYTES_PER_SECOND=inf, DIGEST_TIME_FRACTION=0.1):
+    with patch.multiple(pacer, BYTES_PER_SECOND=inf, TIME_FRACTION=0.1):
         runpy.run_module("wraft", run_name="__main__")

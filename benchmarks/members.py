@@ -19,11 +19,14 @@ from benchmarks.shop import Shop, order
 from wraft.core import Config, NodeId
 from wraft.core._consensus.effects import PeersChanged
 from wraft.core._consensus.raft import Raft
+from wraft.core._driver import assembly, inbound
+from wraft.core._driver.assembly import Ports
 from wraft.core._driver.driver import Driver
-from wraft.core._driver.durable_queue import DurableQueue
 from wraft.core._driver.health import StateHealth
-from wraft.core._driver.peers import NeededPeers
-from wraft.core._driver.proposals import Proposals
+from wraft.core._driver.peers.peers import NeededPeers
+from wraft.core._driver.requests.durable_queue import DurableQueue
+from wraft.core._driver.requests.proposals import Proposals
+from wraft.core._driver.trust import Trust
 from wraft.core._journal.records import bootstrap_record, first_record, restore
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core.interfaces import Journal
@@ -95,7 +98,6 @@ class Member:
         restored = restore(Journal(records), node_id)
         proposals = Proposals(config, node_id, first=1)
         machine = StateMachine(Shop(), is_lazy=True)
-        health = StateHealth()
         self.node_id = node_id
         self.needed = NeededPeers(None, accept_others=True)
         self.peers: frozenset[NodeId] = frozenset()
@@ -104,21 +106,26 @@ class Member:
         self._machine = machine
         self._network = network
         self._wakes_at = float("inf")
-        self.driver = Driver(
-            Raft(
-                config, restored, rng=rng, now=network.now, release=machine.programs.releases.pinned
-            ),
-            machine,
-            proposals,
-            DurableQueue({}, machine, health, config, client=f"{node_id}.queue", first=1),
-            health=health,
+        release = machine.programs.releases.pinned
+        raft = Raft(config, restored, rng=rng, now=network.now, release=release)
+        trust = Trust(raft, machine, StateHealth())
+        queue = DurableQueue({}, machine, trust, config, client=f"{node_id}.queue", first=1)
+        member = assembly.Member(
             restored=restored,
+            raft=raft,
+            machine=machine,
+            trust=trust,
+            proposals=proposals,
+            queue=queue,
+        )
+        ports = Ports(
             storage=self,
             send=self._send,
             clock=lambda: network.now,
             pumped=self._set_timer,
             on_needed_peers=self._choose,
         )
+        self.driver = Driver(member, ports)
 
     def work(self, action: Callable[[], object]) -> None:
         """Let this member do something, and count its time."""
@@ -155,7 +162,7 @@ class Member:
         """Take a message, if the link still exists."""
         if sender.node_id in self.peers:
             self.messages += 1
-            self.work(partial(self.driver.deliver, sender.node_id, payload))
+            self.work(partial(inbound.deliver, self.driver, sender.node_id, payload))
 
     def _set_timer(self) -> None:
         if self.driver.deadline < self._wakes_at:

@@ -30,7 +30,7 @@ IMPURE = (
     "_journal.drafts",
     "_journal.startup",
     "recovery",
-    "_driver.backups",
+    "_driver.state.backups",
     "_api.clients",
     "_concurrency.threads",
     "_api.log_tail",

@@ -4,7 +4,7 @@ from msgspec import Struct, msgpack
 
 from tests.compatibility.kept import kept
 from wraft.core import Context, Refused
-from wraft.core._driver.apply import apply_again
+from wraft.core._driver.state.entries import apply_again
 from wraft.core._release import Runtime
 from wraft.core._state_machine import Author, Evidence, Mark, StateMachine, decode_mark
 from wraft.core._types import Entry

@@ -43,7 +43,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a leader whose replay differs returns its results to healthy members",
         "test_a_leader_that_waits_for_an_operator_gives_nobody_its_results",
-        "core/_driver/results.py",
+        "core/_driver/requests/results.py",
         "elif proposer and not self._health.replay_error:",
         "elif proposer:",
     ),
@@ -78,7 +78,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a repair keeps a corrupt snapshot of the same entry",
         "test_a_repair_replaces_a_corrupt_snapshot_also_with_a_crash",
-        "core/_driver/snapshots.py",
+        "core/_driver/state/snapshots.py",
         " and not is_repaired:",
         ":",
     ),
@@ -99,7 +99,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a member whose replay differs takes a snapshot when it stops",
         "test_a_replay_that_differs_leaves_the_stored_data_alone",
-        "core/_driver/snapshots.py",
+        "core/_driver/state/snapshots.py",
         "if self._why_unconfirmed() or self._postpone():",
         "if False:",
     ),

@@ -188,7 +188,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a thawed tab deletes a pending change of the tab that has taken over",
         "test_a_thawed_incarnation_deletes_no_command_of_a_later_one",
-        "core/_driver/durable_queue.py",
+        "core/_driver/requests/durable_queue.py",
         "self._next_key += first % 2**32",
         "pass",
     ),
@@ -253,14 +253,14 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a queued command gets a new client after a restart",
         "test_a_restart_repeats_the_batch_in_flight_and_then_sends_the_others",
-        "core/_driver/durable_queue.py",
+        "core/_driver/requests/durable_queue.py",
         "record = _decode(data)",
         "record = replace(_decode(data), client=self._client)",
     ),
     Mutant(
         "a pending change that an update has made unreadable is dropped silently",
         "test_the_user_is_told_of_a_change_that_the_updated_page_cannot_read",
-        "core/_driver/durable_queue.py",
+        "core/_driver/requests/durable_queue.py",
         "if record.version > converter.version:",
         "if True:",
     ),

@@ -5,7 +5,7 @@ from tests.mutants.planting import Mutant
 _BUGS = {
     "nothing saved is lost": ("web/_shell/ui/menu.py", "if self._keep_copy() and", "if"),
     "nothing typed vanishes": (
-        "core/_driver/durable_queue.py",
+        "core/_driver/requests/durable_queue.py",
         "in sorted(self._storage.items()):",
         "in ():",
     ),

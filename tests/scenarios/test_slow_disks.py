@@ -10,6 +10,7 @@ import pytest
 
 from tests.unit.testing.simulation.support import leader_of, raft_of
 from wraft.core import Config, NodeId, Status
+from wraft.core._driver import control
 from wraft.core.status import status_of
 from wraft.testing import Profile
 from wraft.testing._simulation.world import SimulatedWorld
@@ -144,7 +145,7 @@ def test_a_leader_with_slow_disks_transfers_its_leadership() -> None:
     disks.run(5.0, writer=disks.leader)
     driver, results = disks.cluster.members[disks.leader].driver, list[object]()
     assert driver is not None
-    driver.transfer_leadership(disks.followers[0], 20.0, results.append)
+    control.transfer_leadership(driver, disks.followers[0], 20.0, results.append)
     disks.run_until(lambda: bool(results), writer=disks.leader)
     assert results == disks.followers[:1]
 

@@ -25,7 +25,7 @@ def test_a_routine_step_has_no_events(profile: str, monkeypatch: pytest.MonkeyPa
             raft, earlier = driver.raft, statuses.get(driver)
             status = statuses[driver] = (
                 (raft.term, raft.configuration_index, raft.removed),
-                (driver.audit.index, driver.health.error, driver.corruption.corrupt_members),
+                (driver.audit.index, driver.health.error, driver.parts.findings.corrupt_members),
             )
             # A storage becomes slow by time alone, and the next heartbeat reports that.
             if driver.is_routine and not raft.storage_is_slow():

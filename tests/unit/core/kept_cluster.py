@@ -129,7 +129,7 @@ class Devices(People):
             node_id=name,
             storage=self.storages.setdefault(name, MemoryStorage()),
             transport=self.network.transport(),
-            config=replace(self.config, switch_immediately=True, accept_amended_replay=True),
+            config=replace(self.config, switch_immediately=True),
             bootstrap=is_first,
         ) as node:
             yield node

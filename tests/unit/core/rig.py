@@ -11,12 +11,15 @@ from wraft.core import Config, NodeId, Role
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.log import Restored
 from wraft.core._consensus.raft import Raft
-from wraft.core._driver.background import BackgroundRunner
+from wraft.core._driver import inbound
+from wraft.core._driver.assembly import Member, Ports
 from wraft.core._driver.driver import Driver
-from wraft.core._driver.durable_queue import DurableQueue
 from wraft.core._driver.health import StateHealth
-from wraft.core._driver.peers import NeededPeers
-from wraft.core._driver.proposals import Proposals
+from wraft.core._driver.peers.peers import NeededPeers
+from wraft.core._driver.requests.durable_queue import DurableQueue
+from wraft.core._driver.requests.proposals import Proposals
+from wraft.core._driver.state.background import BackgroundRunner
+from wraft.core._driver.trust import Trust
 from wraft.core._state_machine.sessions import MAX_CLIENTS, SessionCommands, encode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.codec import decode_any_message, encode_header, encode_message
@@ -78,9 +81,6 @@ class Rig:
         )
         self.health = StateHealth()
         self.proposals = Proposals(self.config, "me", first=1)
-        self.queue = DurableQueue(
-            {}, self.machine, self.health, self.config, client="queue", first=1
-        )
         configuration = configuration or Configuration.of(voters)
         restored = Restored(node_id, sequence=1)
         if configuration.voters:
@@ -94,13 +94,19 @@ class Rig:
             now=self.now,
             release=self.machine.programs.releases.pinned,
         )
-        self.driver = Driver(
-            self.raft,
-            self.machine,
-            self.proposals,
-            self.queue,
-            health=self.health,
+        self.trust = Trust(self.raft, self.machine, self.health)
+        self.queue = DurableQueue(
+            {}, self.machine, self.trust, self.config, client="queue", first=1
+        )
+        member = Member(
             restored=restored,
+            raft=self.raft,
+            machine=self.machine,
+            trust=self.trust,
+            proposals=self.proposals,
+            queue=self.queue,
+        )
+        ports = Ports(
             storage=self,
             send=self.send,
             clock=lambda: self.now,
@@ -108,6 +114,7 @@ class Rig:
             on_needed_peers=self.needed_peers.append,
             background=background,
         )
+        self.driver = Driver(member, ports)
 
     # --- storage and transport -----------------------------------------------------------------
 
@@ -161,7 +168,7 @@ class Rig:
         """Deliver a message, with this member's own header if none is given."""
         own = self.driver.peers.headers.encoded
         encoded = own if header is None else encode_header(header)
-        self.driver.deliver(peer, encode_message(message, encoded))
+        inbound.deliver(self.driver, peer, encode_message(message, encoded))
 
     def submit(self, key: str = "k", value: str = "v", timeout: float = 5.0) -> list[object]:
         """Propose a Put. The returned list gets the answer."""

@@ -11,6 +11,7 @@ from msgspec.msgpack import decode, encode
 from tests.unit.core.rig import Rig
 from tests.unit.core.support import entry
 from wraft.core import Context, Refused, Role, command
+from wraft.core._driver import control
 from wraft.core._protection.rollback import RedoLog, SpareCopy
 from wraft.core._state_machine.sessions import SessionCommands, encode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
@@ -187,7 +188,7 @@ def test_a_leader_does_not_blame_its_followers_for_its_own_slow_snapshot(
         return work(*arguments, **options)
 
     monkeypatch.setattr(owner, part, work_slowly)
-    rig.driver.request_snapshot()
+    control.request_snapshot(rig.driver)
     rig.wait(0.5)
     assert (len(rig.checkpoints), rig.raft.leader) == (1, "a")
     rig.wait(rig.config.election_timeout)

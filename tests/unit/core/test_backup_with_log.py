@@ -14,8 +14,8 @@ from tests.unit.core.releases import disguise
 from tests.waiting import eventually
 from wraft.core import Context, Node, OperationRefused, Refused, Viewer, command
 from wraft.core._consensus.effects import Proposed
-from wraft.core._driver.backup_encoding import Backup
-from wraft.core._driver.backups import check_backup, read_backup
+from wraft.core._driver.state.backup_encoding import Backup
+from wraft.core._driver.state.backups import check_backup, read_backup
 from wraft.core._journal.records import restore
 from wraft.core._journal.saved_log import decode_saved_log, encode_saved_log
 from wraft.core._types import COMMAND

@@ -9,6 +9,7 @@ from msgspec import Struct
 
 from tests.unit.core.rig import Rig
 from wraft.core import Context, command
+from wraft.core._driver import control
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.messages import AppendEntries
 
@@ -87,11 +88,11 @@ def after_slow(step: str, monkeypatch: pytest.MonkeyPatch) -> Rig:
 
     with monkeypatch.context() as patch:
         patch.setattr(StateMachine, step, run_slowly)
-        rig.driver.request_snapshot()
+        control.request_snapshot(rig.driver)
         assert rig.raft.snapshot is not None
         if step == "restore":
-            rig.driver._applier.install(rig.raft.snapshot)
-        rig.driver.corruption._digest()
+            rig.driver.parts.applier.install(rig.raft.snapshot)
+        rig.driver.parts.digests.compute()
     rig.accept()
     return rig
 

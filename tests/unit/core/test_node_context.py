@@ -14,7 +14,7 @@ from tests.unit.core.cluster import QUICK, A, B, C, node_with
 from tests.unit.core.state_machine.table import Player, Table
 from tests.waiting import eventually
 from wraft.core import CommandFailed, Context, Environment, InvalidConfig, Node, Refused, command
-from wraft.core._driver.proposals import Proposals
+from wraft.core._driver.requests.proposals import Proposals
 from wraft.core._state_machine.sessions import (
     SessionCommands,
     encode_session_commands,

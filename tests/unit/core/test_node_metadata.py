@@ -13,7 +13,7 @@ from tests.unit.core.changes import settled
 from tests.unit.core.cluster import QUICK, A, B, C, Member, member, three
 from tests.waiting import eventually
 from wraft.core._consensus.effects import OperationRequested
-from wraft.core._driver.audit import Audit
+from wraft.core._driver.logs.audit import Audit
 from wraft.core._types import MAX_METADATA_BYTES
 from wraft.core._wire.messages import ForwardedChange, MembersChange
 from wraft.core.errors import InvalidConfig, OperationRefused

@@ -23,7 +23,7 @@ from tests.unit.core.support import lowered
 from tests.waiting import eventually
 from wraft.core import Config, Role
 from wraft.core._commands.outcomes import Outcome
-from wraft.core._driver.proposals import Proposals
+from wraft.core._driver.requests.proposals import Proposals
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.messages import APPLIED, Answer
 from wraft.core.errors import (

@@ -32,7 +32,7 @@ async def beat(client: KeeperClient, heartbeat: AppendEntries = HEARTBEAT) -> Ap
 @contextlib.asynccontextmanager
 async def idle_leader(port: int, room: int = 0) -> AsyncIterator[KeeperClient]:
     async with KeeperClient(port, room) as client:
-        await client.ask(replace(client.hello(), observes_limit=True))
+        await client.ask(client.hello())
         await client.ask(Create())
         await client.append(b"milk")
         await beat(client)  # It commits the entry.

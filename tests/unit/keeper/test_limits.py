@@ -60,7 +60,7 @@ async def test_claiming_to_observe_the_limit_does_not_let_a_copy_grow_step_by_st
             keeper(tmp_path, "--keep-copy-bytes=10000") as server,
             KeeperClient(server.port) as eve,
         ):
-            await eve.ask(replace(eve.hello(), observes_limit=True))
+            await eve.ask(eve.hello())
             if is_first:
                 await eve.ask(Create())
                 await eve.append(bytes(17_000))

@@ -7,7 +7,8 @@ from tests.unit.core.rig import Rig
 from wraft.core import Config
 from wraft.core._commands.outcomes import Outcome
 from wraft.core._consensus.effects import Proposed
-from wraft.core._driver.proposals import Proposals
+from wraft.core._driver import inbound
+from wraft.core._driver.requests.proposals import Proposals
 from wraft.core._types import RequestId
 from wraft.core._wire.messages import Answer
 
@@ -40,7 +41,7 @@ class Client:
             data = rig.machine.codec.encode_command(KeyValue.put(key, "v"))
             self.proposals.add(data, rig.now, 5.0, self.results.append)
         batch = self.proposals.take(rig.now, rig.machine.sessions.command_count)
-        rig.driver.propose_for(self, batch)
+        inbound.propose_for(rig.driver, self, batch)
         return batch
 
     def on_answers(self, answers: Sequence[Answer]) -> None:

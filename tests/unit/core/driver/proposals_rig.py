@@ -5,7 +5,7 @@ from unittest.mock import patch
 from wraft.core import Config
 from wraft.core._commands.outcomes import Outcome
 from wraft.core._consensus.effects import Proposed
-from wraft.core._driver.proposals import Proposals
+from wraft.core._driver.requests.proposals import Proposals
 from wraft.core._wire.messages import APPLIED, Answer, AnswerStatus
 from wraft.core.errors import RaftError
 

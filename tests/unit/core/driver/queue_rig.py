@@ -7,8 +7,9 @@ from msgspec import Struct
 from tests.unit.core.rig import alone
 from wraft.core import Config, Context
 from wraft.core._consensus.effects import Proposed
-from wraft.core._driver.durable_queue import DurableQueue
 from wraft.core._driver.health import StateHealth
+from wraft.core._driver.requests.durable_queue import DurableQueue
+from wraft.core._driver.trust import Trust
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core.host import QueuedCommand
 
@@ -57,7 +58,7 @@ class QueueRig:
         self.raft = alone().raft
         self.storage = FailingStorage()
         self.machine = StateMachine(Texts(), max_clients=max_clients)
-        self.health = StateHealth()
+        self.trust = Trust(self.raft, self.machine, StateHealth())
         self.results: list[Any] = []
         self._starts = 0
         self.restart()
@@ -68,7 +69,7 @@ class QueueRig:
         self.queue = DurableQueue(
             self.storage,
             self.machine,
-            self.health,
+            self.trust,
             self.config,
             client=f"client {self._starts}",
             first=1000 * self._starts,
@@ -98,7 +99,7 @@ class QueueRig:
         other = QueueRig()
         for number in range(2):
             other.queue = DurableQueue(
-                {}, other.machine, other.health, self.config, client=f"other {number}", first=1
+                {}, other.machine, other.trust, self.config, client=f"other {number}", first=1
             )
             self.machine.apply(other.propose("other").data)
 

@@ -3,6 +3,7 @@
 import pytest
 
 from tests.unit.core.rig import Rig
+from wraft.core._driver import control, stopping
 from wraft.core._wire.messages import MembersChange
 from wraft.core.errors import Stopped
 
@@ -13,7 +14,7 @@ def test_a_stopped_member_refuses_operations() -> None:
     rig = Rig("abc").follow()
     rig.driver.halt(Stopped("over"))
     with pytest.raises(Stopped, match="over"):
-        rig.driver.change_members(CHANGE, 0, 10.0, lambda _: None)
+        control.change_members(rig.driver, CHANGE, 0, 10.0, lambda _: None)
     with pytest.raises(Stopped, match="over"):
-        rig.driver.transfer_leadership(None, 10.0, lambda _: None)
-    assert not rig.driver.step_down()
+        control.transfer_leadership(rig.driver, None, 10.0, lambda _: None)
+    assert not stopping.step_down(rig.driver)

@@ -9,6 +9,7 @@ from tests.unit.core.support import configured, entry
 from wraft.core._commands.outcomes import Outcome
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.log import Snapshot, prepare_snapshot
+from wraft.core._driver import control
 from wraft.core._types import SKIPPED, Entry, Release
 from wraft.core._wire.codec import decode_header
 from wraft.core._wire.messages import (
@@ -79,7 +80,7 @@ def test_the_proposer_of_a_skipped_entry_gets_an_error() -> None:
 def test_pending_reads_end_and_there_are_no_snapshots() -> None:
     rig, reads = outdated()
     assert [type(answer) for answer in reads] == [StateFailed]
-    rig.driver.request_snapshot()
+    control.request_snapshot(rig.driver)
     assert rig.checkpoints == []
 
 
@@ -101,7 +102,7 @@ def test_reads_are_refused_if_the_state_cannot_apply_an_entry() -> None:
     with pytest.raises(StateFailed, match="entry 3"):
         rig.driver.read(5.0, reads.append)
     with pytest.raises(StateFailed, match="entry 3"):
-        rig.driver.snapshot_of_state()
+        control.snapshot_of_state(rig.driver)
 
 
 def test_a_follower_leaves_the_answer_to_the_leader() -> None:

@@ -12,6 +12,8 @@ from tests.unit.core.rig import Rig
 from tests.unit.core.support import append
 from tests.waiting import eventually
 from wraft.core import Environment
+from wraft.core._driver import control
+from wraft.core._driver.agreement.pacer import Pacer
 from wraft.core._protection import Mirror
 from wraft.core._state_machine import Author, Evidence, Mark, StateMachine, decode_mark, encode_mark
 from wraft.core._types import NOOP, Entry
@@ -41,10 +43,15 @@ class Runner:
         done(b"" if fails else result)
 
 
+class LargeStatePacer(Pacer):
+    pause = 1000.0
+
+
 @pytest.fixture
 def runner(monkeypatch: pytest.MonkeyPatch) -> Runner:
-    monkeypatch.setattr("wraft.core._driver.marks.DIGEST_BYTES_PER_SECOND", 1)
-    monkeypatch.setattr("wraft.core._driver.corruption._LARGE_BYTES", 0)
+    # The leader marks no digests when it is idle, as if the state were large.
+    monkeypatch.setattr("wraft.core._driver.agreement.marks.Pacer", LargeStatePacer)
+    monkeypatch.setattr("wraft.core._driver.state.local_checks._LARGE_BYTES", 0)
     return Runner()
 
 
@@ -53,7 +60,7 @@ def rig(runner: Runner) -> Rig:
     rig = Rig(background=runner)
     rig.driver.tick()
     rig.submit("first")
-    rig.driver.request_snapshot()
+    control.request_snapshot(rig.driver)
     rig.submit("second")
     return rig
 
@@ -91,7 +98,7 @@ def test_commands_continue_during_a_snapshot_a_digest_and_its_checks(
     rig: Rig, runner: Runner, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     blocking, index = record_blocking(monkeypatch, runner), rig.raft.applied_index
-    assert rig.driver.start_snapshot()
+    assert control.start_snapshot(rig.driver)
     for _ in range(10):
         assert rig.submit()
         if runner.jobs:
@@ -104,7 +111,7 @@ def test_commands_continue_during_a_snapshot_a_digest_and_its_checks(
 
 
 def test_a_failed_snapshot_is_taken_in_the_foreground(rig: Rig, runner: Runner) -> None:
-    rig.driver.start_snapshot()
+    control.start_snapshot(rig.driver)
     rig.submit()
     runner.finish(fails=True)
     assert rig.driver.journal.durable_snapshot_index == rig.raft.applied_index
@@ -119,16 +126,16 @@ def test_a_failed_digest_is_computed_in_the_foreground(rig: Rig, runner: Runner)
 
 
 def test_a_second_request_gets_a_snapshot_of_its_own(rig: Rig, runner: Runner) -> None:
-    rig.driver.start_snapshot()
+    control.start_snapshot(rig.driver)
     rig.submit()
-    rig.driver.start_snapshot()
+    control.start_snapshot(rig.driver)
     runner.finish()
     runner.finish()
     assert rig.driver.journal.durable_snapshot_index == rig.raft.applied_index
 
 
 def test_a_digest_displaces_a_snapshot_which_is_then_repeated(rig: Rig, runner: Runner) -> None:
-    rig.driver.start_snapshot()
+    control.start_snapshot(rig.driver)
     wait_for_job(rig, runner)
     runner.finish()
     assert marked_digests(rig)
@@ -137,15 +144,15 @@ def test_a_digest_displaces_a_snapshot_which_is_then_repeated(rig: Rig, runner: 
 
 
 def test_a_late_snapshot_does_not_remove_a_newer_digest(rig: Rig, runner: Runner) -> None:
-    rig.driver.start_snapshot()
+    control.start_snapshot(rig.driver)
     rig.submit()
-    rig.driver.corruption.record_before_stop()
+    rig.driver.parts.recorded.record_before_stop()
     runner.finish()
     assert any(isinstance(decode_record(record), DigestRecord) for record in rig.stored)
 
 
 def test_the_snapshot_of_a_replaced_state_is_discarded(rig: Rig, runner: Runner) -> None:
-    rig.driver.start_snapshot()
+    control.start_snapshot(rig.driver)
     rig.machine.restore(rig.machine.snapshot(with_evidence=True))
     runner.finish()
     assert len(rig.checkpoints) == 1
@@ -164,7 +171,7 @@ def test_a_follower_checks_a_mark_that_arrives_before_its_own_digest(
         rig.deliver("b", replace(append(1, index - 1, 1), entries=(entry,), commit_index=index))
 
     deliver_mark(2, Mark(author))
-    rig.driver.request_snapshot()
+    control.request_snapshot(rig.driver)
     rig.machine.note_digest(1)
     assert rig.machine.noted_digest is not None
     wrong = rig.machine.noted_digest[1][:-8] + bytes(8)

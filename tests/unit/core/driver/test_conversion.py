@@ -8,7 +8,7 @@ from msgspec.msgpack import encode
 from tests.unit.core.driver.queue_rig import QueueRig
 from tests.unit.core.tills import NewTill, Till
 from wraft.core import Config, NoLeader, Refused, Stopped
-from wraft.core._driver.proposals import Proposals
+from wraft.core._driver.requests.proposals import Proposals
 from wraft.core._release.catalog import releases_of
 from wraft.core._state_machine.sessions import (
     SessionCommands,

@@ -9,11 +9,13 @@ from msgspec.structs import replace
 from tests.unit.core.releases import disguise
 from tests.unit.core.rig import alone
 from wraft.core import Context, RaftError
-from wraft.core._driver.corruption import CorruptionCheck, judge
+from wraft.core._driver import control
+from wraft.core._driver.agreement.rounds import judge
+from wraft.core._driver.view import view_of
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.messages import DigestReply
 from wraft.core.errors import StateFailed
-from wraft.core.status import CorruptState
+from wraft.core.status import Comparison, CorruptState
 from wraft.testing import Profile
 from wraft.testing._simulation.cluster import SimulatedCluster
 from wraft.testing._simulation.ledgers import Append, Ledger, StainedLedger
@@ -58,10 +60,10 @@ class Cluster:
     def write(self) -> None:
         self.members[self.leader].submit(next(self._names), lambda _: None)
 
-    def check(self, name: str) -> CorruptionCheck:
+    def check(self, name: str) -> Comparison:
         driver = self.members[name].driver
         assert driver is not None
-        return driver.corruption
+        return view_of(driver).comparison
 
     def ledger(self, name: str) -> StainedLedger:
         ledger = self.members[name].ledger
@@ -108,7 +110,7 @@ def test_an_idle_cluster_compares_once_and_writes_nothing_more() -> None:
     assert raft is not None
     last = raft.log.last_index
     records = [len(member.storage.records) for member in cluster.members.values()]
-    assert {cluster.check(name).comparison().agreed_index for name in cluster.members} == {last}
+    assert {cluster.check(name).agreed_index for name in cluster.members} == {last}
     cluster.run(100)
     assert (raft.log.last_index, cluster.counts["states agreed"]) == (last, verdicts)
     assert [len(member.storage.records) for member in cluster.members.values()] == records
@@ -119,20 +121,19 @@ def test_an_idle_cluster_compares_once_and_writes_nothing_more() -> None:
 def test_a_corrupt_member_serves_no_read_until_it_is_repaired(is_leader: bool, kept: float) -> None:
     cluster = Cluster(kept=kept)
     name = cluster.leader if is_leader else cluster.followers[0]
-    check = cluster.check(name)
     copies: list[CorruptState] = []
-    check.keep = copies.append
-    agreed = check.comparison().agreed_index
+    cluster.members[name].driver.parts.repair.keep = copies.append
+    agreed = cluster.check(name).agreed_index
     cluster.ledger(name).stain = 7
     cluster.write()
-    cluster.until(lambda: check.corrupt_members)
+    cluster.until(lambda: cluster.check(name).corrupt_members)
     assert isinstance(cluster.read(name), StateFailed)
     cluster.run(3)
     assert (cluster.ledger(name).stain, cluster.are_equal(), cluster.read(name)) == (1, True, None)
     (copy,) = copies
     assert bytes([7 * 31 + 1]) in copy.backup
     for member in cluster.members:
-        comparison = cluster.check(member).comparison()
+        comparison = cluster.check(member)
         assert (comparison.mismatch, comparison.corrupt_members) == (copy.mismatch, ())
     assert (copy.mismatch.members, copy.mismatch.first_index) == ((name,), agreed + 1)
 
@@ -225,21 +226,21 @@ def test_a_state_that_cannot_be_kept_is_not_replaced() -> None:
 
     cluster = Cluster()
     name = cluster.followers[0]
-    check = cluster.check(name)
-    check.keep = refuse
+    repair = cluster.members[name].driver.parts.repair
+    repair.keep = refuse
     cluster.ledger(name).stain = 7
     cluster.write()
     cluster.run(3)
-    assert "the disk is full" in str(check.error)
+    assert "the disk is full" in str(cluster.check(name).error)
     assert isinstance(cluster.read(name), StateFailed)
     raft = cluster.members[name].raft
     cluster.members[name].take_snapshot()
     cluster.run(1)
     assert raft is not None
     assert raft.snapshot is None, "as a leader, it would send its corrupt state to others"
-    check.keep = lambda _: None
+    repair.keep = lambda _: None
     cluster.until(cluster.are_equal)
-    assert check.error is None
+    assert cluster.check(name).error is None
 
 
 def test_a_state_that_always_differs_is_repaired_ever_more_rarely() -> None:
@@ -271,7 +272,7 @@ def test_a_snapshot_of_its_own_is_compared_only_if_the_state_says_how() -> None:
 
     for program in (Own, Compared):
         cluster = Cluster(program)
-        comparison = cluster.check(cluster.leader).comparison()
+        comparison = cluster.check(cluster.leader)
         assert (comparison.mismatch, comparison.agreed_index > 0) == (None, program is Compared)
         assert ("compared()" in str(comparison.error)) == (program is Own)
 
@@ -283,13 +284,13 @@ def test_a_round_that_outlives_its_term_stops_nobody() -> None:
     def transfer(to: str) -> None:
         driver = cluster.members[cluster.leader].driver
         assert driver is not None
-        driver.transfer_leadership(to, 1, lambda _: None)
+        control.transfer_leadership(driver, to, 1, lambda _: None)
         cluster.until(lambda: list(cluster.simulated.leaders) == [to])
         cluster.leader = to
 
     cluster.write()
     cluster.members[paused].pause()
-    cluster.until(lambda: cluster.check(first)._round)
+    cluster.until(lambda: cluster.members[first].driver.parts.rounds._leading.current)
     cluster.run(0.1)
     transfer(second)
     cluster.write()

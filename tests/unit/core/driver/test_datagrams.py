@@ -3,8 +3,8 @@
 from tests.unit.core.rig import Rig
 from wraft.core import NodeId
 from wraft.core._consensus.effects import PeersChanged
-from wraft.core._driver.datagrams import MAX_WAITING, MAX_WAITING_BYTES, DatagramRouter
-from wraft.core._driver.dropped_messages import DroppedMessages
+from wraft.core._driver.peers.datagrams import MAX_WAITING, MAX_WAITING_BYTES, DatagramRouter
+from wraft.core._driver.peers.dropped_messages import DroppedMessages
 from wraft.core._wire.messages import MAX_DATAGRAM_BYTES, Datagram, Datagrams
 
 

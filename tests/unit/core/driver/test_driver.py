@@ -7,6 +7,7 @@ from tests.keyvalue import KeyValue
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, entry, lowered
 from wraft.core._commands.outcomes import Outcome
+from wraft.core._driver import inbound
 from wraft.core._state_machine.sessions import (
     SESSION_OVERHEAD,
     SessionCommands,
@@ -130,7 +131,7 @@ def test_a_stopped_member_takes_no_requests() -> None:
 def test_an_unreadable_message_is_dropped() -> None:
     rig = Rig("abc").follow()
     pumped = rig.pumped
-    rig.driver.deliver("b", b"\x02\x01\x90rubbish")
+    inbound.deliver(rig.driver, "b", b"\x02\x01\x90rubbish")
     assert (rig.driver.peers.dropped.count, rig.pumped) == (1, pumped)
 
 

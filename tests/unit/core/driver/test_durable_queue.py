@@ -308,7 +308,7 @@ def test_a_member_that_cannot_apply_the_log_neither_proposes_nor_refuses() -> No
     rig = QueueRig()
     rig.add("long", "a")
     rig.machine = StateMachine(ShortTexts())
-    rig.health.blocked = Blocked("it is out of date")
+    rig.trust.on_blocked(Blocked("it is out of date"))
     assert (rig.restart(), rig.results) == ([], [])
 
 

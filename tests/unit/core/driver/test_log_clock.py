@@ -11,9 +11,9 @@ from tests.keyvalue import KeyValue
 from tests.unit.core.rig import Rig
 from tests.unit.core.state_machine.table import Table
 from wraft.core import Config, Context, MsgpackDecoder, Role, command
-from wraft.core._driver.clock_check import ClockCheck
+from wraft.core._driver.clock.clock_check import ClockCheck
+from wraft.core._driver.clock.log_clock import LogClock
 from wraft.core._driver.health import StateHealth
-from wraft.core._driver.log_clock import LogClock
 from wraft.core._state_machine.sessions import decode_session_commands, encode_timer_entry
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.timeline import Timer

@@ -6,6 +6,8 @@ import pytest
 from msgspec.structs import replace
 
 from wraft.core._commands import Outcome
+from wraft.core._driver import control, stopping
+from wraft.core._driver.view import view_of
 from wraft.core._wire.messages import APPLIED, FAILED
 from wraft.core.errors import OutcomeUnknown, StateFailed
 from wraft.testing import PROFILES
@@ -143,8 +145,8 @@ def test_a_member_whose_own_record_differs_adopts_a_state_that_the_marks_confirm
 
 def test_a_leader_marks_its_last_commands_before_it_stops(script):
     script.leader.submit(ACCEPTED, lambda _: None)
-    script.leader.driver.close_term()
-    script.run(1.0, lambda: script.leader.driver.is_term_closed)
+    stopping.close_term(script.leader.driver)
+    script.run(1.0, lambda: stopping.is_term_closed(script.leader.driver))
     script.restart(LIBRARIES["harmless"], *script.members)
     assert script.read(script.follower) == {ACCEPTED: ACCEPTED}
 
@@ -156,17 +158,17 @@ def test_a_stopping_leader_waits_for_a_majority_that_is_about_to_reconnect(scrip
         cluster.crash(name, clean=True)
     script.run(1.0, lambda: not leader.raft.connected)
     leader.submit(ACCEPTED, lambda _: None)
-    leader.driver.close_term()
+    stopping.close_term(leader.driver)
     for name in followers:
         cluster.start(name)
-    script.run(1.0, lambda: leader.driver.is_term_closed)
+    script.run(1.0, lambda: stopping.is_term_closed(leader.driver))
     script.restart(LIBRARIES["harmless"], *script.members)
     assert script.read(script.follower) == {ACCEPTED: ACCEPTED}
 
 
 def test_commands_that_never_pause_are_marked_too(script):
     evidence = script.leader.driver.machine.evidence
-    script.leader.driver.corruption.on_change = lambda _now: None  # No round marks them.
+    script.leader.driver.parts.rounds.on_change = lambda _now: None  # No round marks them.
     before = evidence.marked
     for key in range(ACCEPTED, ACCEPTED + 6 * 150, 6):
         script.store(script.leader, key)
@@ -174,8 +176,9 @@ def test_commands_that_never_pause_are_marked_too(script):
 
 
 def test_a_leader_that_waits_for_an_operator_gives_nobody_its_results(script):
-    health = script.leader.driver.health
-    health.replay_error, health.abstains = "its replay differs", True
+    trust = script.leader.driver.trust
+    trust.has_digests = False
+    trust.on_record_missed(1, 2, "its replay differs")
     script.run(1.0)
     script.leader.driver.machine._library = LIBRARIES["other values"]
     script.follower.storage.delay = lambda: 0.1  # The leader's answer would arrive first.
@@ -186,7 +189,7 @@ def test_a_member_records_no_digest_of_another_runtimes_unconfirmed_commands(scr
     script.restart(LIBRARIES["other values"], script.follower)
     script.store(script.follower, DISPUTED)
     script.run(1.0, lambda: DISPUTED in script.follower.ledger.values)
-    script.follower.driver.step_down()
+    stopping.step_down(script.follower.driver)
     script.cluster.crash(script.leader.node_id)
     script.run(0.05)
     script.restart(ORIGINAL, *script.members, wait=0.0)
@@ -202,11 +205,13 @@ def commit_before_the_first_mark(script):
     cluster, old, new = script.cluster, script.leader, script.follower
     [third] = {*script.members} - {old, new}
     script.restart(LIBRARIES["other values"], new)
-    old.driver.transfer_leadership(new.node_id, 1.0, lambda _: None)
+    control.transfer_leadership(old.driver, new.node_id, 1.0, lambda _: None)
     script.run(1.0, lambda: new.raft.leadership)
     cluster.crash(third.node_id)
     new.submit(DISPUTED, lambda _: None)
-    new.driver.transfer_leadership(third.node_id, 1.0, lambda _: None)  # This delays its marks.
+    control.transfer_leadership(
+        new.driver, third.node_id, 1.0, lambda _: None
+    )  # This delays its marks.
     script.run(1.0, lambda: old.ledger.values)
     assert old.ledger.values == {DISPUTED: DISPUTED}
     return old, new, third
@@ -288,7 +293,7 @@ def test_a_busy_follower_with_another_library_stores_a_confirmed_snapshot():
     script = Script()
     follower, cluster = script.follower, script.cluster
     script.restart(LIBRARIES["harmless"], follower)
-    script.leader.driver.corruption._pause = 10.0  # As after the digest of a large state.
+    script.leader.driver.parts.digests.pacer.size = 500_000  # As after the digest of a large state.
     start = cluster.now
     for number in range(500):
         at = start + number * 0.002
@@ -304,9 +309,9 @@ def test_a_busy_follower_with_another_library_stores_a_confirmed_snapshot():
 
 def test_an_adopted_state_that_cannot_be_stored_yet_is_stored_later(script):
     driver = script.follower.driver
-    driver.health.replay_error = "the state is not confirmed yet"
-    driver._snapshots.take(is_repaired=True)
-    driver.health.replay_error = None
+    driver.trust.on_outvoted("the state is not confirmed yet")
+    driver.parts.snapshots.take(is_repaired=True)
+    driver.trust.on_agreed()
     script.store(script.leader, ACCEPTED)
     script.run(1.0)
     assert script.follower.raft.snapshot is not None
@@ -321,7 +326,7 @@ def test_the_writes_of_two_libraries_survive_the_loss_of_the_second_leader(libra
     new.take_snapshot()
     script.run(0.05)
     script.restart(LIBRARIES[library], new)
-    old.driver.transfer_leadership(new.node_id, 1.0, lambda _: None)
+    control.transfer_leadership(old.driver, new.node_id, 1.0, lambda _: None)
     script.run(2.0, lambda: new.driver.health.vouches)
     script.store(new, DISPUTED + 6)
     acknowledged = dict(new.ledger.values)
@@ -344,7 +349,7 @@ def test_members_that_missed_a_change_of_library_replay_with_each_library_in_tur
     script.restart(LIBRARIES["other values"], new)
     cluster.crash(old.node_id)
     script.restart(LIBRARIES["other values"], third, wait=0.0)
-    third.driver.corruption.fetch = lambda *_: None  # The leader is lost before it can repair it.
+    third.driver.parts.repair.fetch = lambda *_: None  # The leader is lost before it can repair it.
     script.run(4.0, lambda: new.driver.health.vouches)
     script.store(new, DISPUTED + 6)
     acknowledged = dict(new.ledger.values)
@@ -361,7 +366,9 @@ def test_a_failure_that_the_next_leader_overrules_does_not_replace_the_log():
         script.restart(stricter, member)
     [old] = [member for member in script.members if member.raft.leadership]
     new, third = (member for member in script.members if member is not old)
-    old.driver._marks._append = lambda *_, **__: None  # It crashes before it marks the failure.
+    old.driver.parts.marks._append = lambda *_, **__: (
+        None
+    )  # It crashes before it marks the failure.
     old.submit(DISPUTED, lambda _: None)
     script.run(1.0, lambda: old.driver.machine.evidence.failures)
     script.restart(ORIGINAL, new, third, wait=0.0)
@@ -369,7 +376,7 @@ def test_a_failure_that_the_next_leader_overrules_does_not_replace_the_log():
     script.run(4.0)
     assert script.read(new) == {DISPUTED: DISPUTED}
     script.restart(stricter, old, wait=0.0)
-    old.driver.corruption.fetch = lambda *_: None
+    old.driver.parts.repair.fetch = lambda *_: None
     script.run(2.0)
     for member in new, third:
         script.cluster.crash(member.node_id)
@@ -388,8 +395,8 @@ def test_a_deposed_leader_stops_only_once_its_successor_has_its_last_commands():
     script.run(5.0, lambda: any(member.raft.term > old.raft.term for member in others))
     cluster.resume(old.node_id, old.incarnation)
     script.run(1.0, lambda: not old.raft.leadership)
-    old.driver.close_term()
-    script.run(old.driver.closing_timeout, lambda: old.driver.is_term_closed)
+    stopping.close_term(old.driver)
+    script.run(stopping.closing_timeout(old.driver), lambda: stopping.is_term_closed(old.driver))
     script.restart(LIBRARIES["harmless"], old, wait=4.0)
     assert [script.read(member) for member in script.members] == [{ACCEPTED: ACCEPTED}] * 3
 
@@ -399,17 +406,17 @@ def test_a_follower_says_that_it_has_a_command_which_its_leader_may_have_refused
     follower = script.follower
     script.restart(LIBRARIES[library], follower)
     for key in ACCEPTED, REFUSED:
-        assert not follower.driver.corruption.comparison().awaits_leader
+        assert not view_of(follower.driver).comparison.awaits_leader
         follower.submit(key, lambda _: None)
         script.run(1.0, lambda key=key: key in follower.ledger.values)
-        assert follower.driver.corruption.comparison().awaits_leader
+        assert view_of(follower.driver).comparison.awaits_leader
         script.run(3.0)
     assert script.read(follower) == {ACCEPTED: ACCEPTED}
 
 
 def test_a_follower_with_its_leaders_runtime_awaits_no_confirmation(script):
     script.store(script.follower, ACCEPTED)
-    assert not script.follower.driver.corruption.comparison().awaits_leader
+    assert not view_of(script.follower.driver).comparison.awaits_leader
 
 
 def test_a_member_that_is_behind_gets_the_earlier_librarys_commands_as_a_snapshot():
@@ -422,7 +429,7 @@ def test_a_member_that_is_behind_gets_the_earlier_librarys_commands_as_a_snapsho
     new.take_snapshot()
     script.run(0.05)
     script.restart(LIBRARIES["other values"], new)
-    old.driver.transfer_leadership(new.node_id, 1.0, lambda _: None)
+    control.transfer_leadership(old.driver, new.node_id, 1.0, lambda _: None)
     script.run(2.0, lambda: new.driver.health.vouches)
     script.store(new, DISPUTED + 6)
     acknowledged = dict(new.ledger.values)
@@ -437,12 +444,12 @@ def lead_with_an_adopted_state(script, prepare, library="stricter"):
     script.store(script.leader, DISPUTED)
     script.run(3.0)
     script.restart(LIBRARIES[library], new, wait=0.0)
-    new.driver.corruption.keep = lambda _state: prepare(new)
+    new.driver.parts.repair.keep = lambda _state: prepare(new)
     script.run(1.0, lambda: new.raft.leader)
-    script.leader.driver.transfer_leadership(new.node_id, 1.0, lambda _: None)
-    script.run(1.0, lambda: new.driver.corruption.repairs)
+    control.transfer_leadership(script.leader.driver, new.node_id, 1.0, lambda _: None)
+    script.run(1.0, lambda: new.driver.parts.findings.repairs)
     assert new.raft.leadership
-    assert new.driver.corruption.repairs
+    assert new.driver.parts.findings.repairs
     return new
 
 
@@ -484,7 +491,7 @@ def test_a_leaders_first_mark_confirms_a_replay_of_another_librarys_commands():
     script.run(0.005)  # It crashes before a digest is due.
     script.restart(LIBRARIES["harmless"], *script.members, wait=0.0)
     for member in others:
-        member.driver.corruption.fetch = lambda *_: None  # The leader is lost before any repair.
+        member.driver.parts.repair.fetch = lambda *_: None  # The leader is lost before any repair.
         script.cluster.slow_clock(member.node_id, 2.0)
     script.run(2.0, lambda: leader.driver.health.vouches)
     assert script.store(leader, ACCEPTED + 6).status == APPLIED

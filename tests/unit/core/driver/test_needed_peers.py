@@ -4,7 +4,7 @@ import pytest
 
 from tests.unit.core.support import Member
 from wraft.core._consensus.configuration import Configuration
-from wraft.core._driver.peers import SMALL_CLUSTER, NeededPeers, needed_peers
+from wraft.core._driver.peers.peers import SMALL_CLUSTER, NeededPeers, needed_peers
 
 LARGE = Configuration.of("abc", "defghijkl")
 ALL = NeededPeers(None, accept_others=True)

@@ -6,7 +6,7 @@ import pytest
 
 from wraft.core import NodeId
 from wraft.core._consensus.effects import OperationRequested
-from wraft.core._driver.operations import Operations
+from wraft.core._driver.requests.operations import Operations
 from wraft.core._wire.messages import (
     DONE,
     NO_LEADER,

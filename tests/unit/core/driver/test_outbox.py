@@ -2,8 +2,8 @@
 
 from tests.unit.core.support import append
 from wraft.core._consensus.effects import Send, Unreachable
-from wraft.core._driver.dropped_messages import DroppedMessages
-from wraft.core._driver.outbox import Outbox
+from wraft.core._driver.peers.dropped_messages import DroppedMessages
+from wraft.core._driver.peers.outbox import Outbox
 from wraft.core._wire.codec import decode_message
 from wraft.core._wire.messages import AppendReply, InstallSnapshot, Message
 

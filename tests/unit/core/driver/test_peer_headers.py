@@ -7,6 +7,7 @@ from tests.unit.core.support import append, configured, entry
 from wraft.core import Config
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.effects import PeersChanged
+from wraft.core._driver import inbound
 from wraft.core._wire.codec import decode_header, encode_message
 from wraft.core._wire.messages import (
     AppendEntries,
@@ -108,8 +109,8 @@ def test_another_cluster_removes_no_member() -> None:
 
 def test_a_message_without_a_readable_header_is_dropped() -> None:
     rig = clustered()
-    rig.driver.deliver("b", b"\x02\xff")
-    rig.driver.deliver("b", encode_message(TimeoutNow(9), b"\x02\x01\x05"))
+    inbound.deliver(rig.driver, "b", b"\x02\xff")
+    inbound.deliver(rig.driver, "b", encode_message(TimeoutNow(9), b"\x02\x01\x05"))
     assert rig.driver.peers.dropped.count == 2
 
 

@@ -11,7 +11,7 @@ from tests.unit.core.support import lowered
 from wraft.core import Config
 from wraft.core._commands.outcomes import Outcome
 from wraft.core._consensus.effects import Proposed
-from wraft.core._driver.proposals import MAX_SMALL_BATCHES, Proposals
+from wraft.core._driver.requests.proposals import MAX_SMALL_BATCHES, Proposals
 from wraft.core._state_machine.sessions import SessionCommands, decode_session_commands
 from wraft.core._wire.messages import (
     APPLIED,

@@ -4,7 +4,7 @@ from math import inf
 
 import pytest
 
-from wraft.core._driver.reads import MAX_REQUESTS, PendingRead, PendingReads
+from wraft.core._driver.requests.reads import MAX_REQUESTS, PendingRead, PendingReads
 from wraft.core.errors import NoLeader, Overloaded, RaftError
 
 FIRST = 1000

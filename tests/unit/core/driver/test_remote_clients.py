@@ -12,7 +12,8 @@ from wraft.core._commands.outcomes import Outcome
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.effects import PeersChanged, Proposed
 from wraft.core._consensus.log import Snapshot, prepare_snapshot
-from wraft.core._driver.driver import _MAX_SHARED_BATCHES, _MAX_SHARED_BYTES
+from wraft.core._driver import inbound, stopping
+from wraft.core._driver.inbound import _MAX_SHARED_BATCHES, _MAX_SHARED_BYTES
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.messages import (
     APPLIED,
@@ -187,7 +188,7 @@ def test_a_waiting_batch_that_is_retried_on_a_new_connection_is_applied_once() -
     batch = old.put("mine")
     new = Client(old.name, rig)
     new.proposals = old.proposals
-    rig.driver.propose_for(new, batch)
+    inbound.propose_for(rig.driver, new, batch)
     rig.wait(0)
     rig.accept()
     assert (old.results, rig.machine.sessions.command_count) == ([DONE], 2)
@@ -200,7 +201,7 @@ def test_a_waiting_batch_is_refused_if_the_leader_steps_down() -> None:
     rig.driver.put(PeersChanged(frozenset("bc")))
     other.put()
     batch = client.put()
-    assert rig.driver.step_down()
+    assert stopping.step_down(rig.driver)
     assert Answer(batch.request, NOT_LEADER) in client.refusals
 
 
@@ -234,7 +235,7 @@ def test_a_repeated_batch_is_answered_from_the_state() -> None:
     last = rig.raft.log.last_index
     answers: list[object] = []
     with patch.object(client, "on_applied", lambda *arguments: answers.append(arguments)):
-        rig.driver.propose_for(client, batch)
+        inbound.propose_for(rig.driver, client, batch)
     assert answers == [(batch.request, [Outcome(APPLIED, b"\xc0")], batch.data, 1)]
     assert rig.raft.log.last_index == last
 
@@ -259,7 +260,7 @@ def test_a_command_that_this_member_cannot_read_does_not_reach_the_log() -> None
     rig = alone()
     client = Client("client", rig)
     last = rig.raft.log.last_index
-    rig.driver.propose_for(client, Proposed(7, b"\xc1"))
+    inbound.propose_for(rig.driver, client, Proposed(7, b"\xc1"))
     assert [(answer.request, answer.status) for answer in client.refusals] == [(7, FAILED)]
     assert rig.raft.log.last_index == last
 

@@ -11,6 +11,8 @@ from wraft.core import Config
 from wraft.core._commands.outcomes import Outcome
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.log import Snapshot, prepare_snapshot
+from wraft.core._driver import control
+from wraft.core._driver.view import view_of
 from wraft.core._state_machine.sessions import decode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.messages import APPLIED, AppendEntries, AppendReply, Forward, InstallSnapshot
@@ -26,7 +28,9 @@ def restored(data: bytes) -> object:
 
 def test_a_requested_snapshot_contains_all_commands_of_the_step() -> None:
     rig = Rig("abc").lead()
-    rig.machine.observers.on_applied = lambda _command, _result: rig.driver.request_snapshot()
+    rig.machine.observers.on_applied = lambda _command, _result: control.request_snapshot(
+        rig.driver
+    )
     for number in range(3):
         rig.submit(str(number), "v")
     rig.driver.tick()
@@ -39,8 +43,8 @@ def test_a_requested_snapshot_contains_all_commands_of_the_step() -> None:
 
 def test_a_request_without_new_entries_does_not_prevent_later_snapshots() -> None:
     rig = Rig("abc", config=Config(snapshot_entries=3)).lead()
-    rig.driver.request_snapshot()
-    rig.driver.request_snapshot()
+    control.request_snapshot(rig.driver)
+    control.request_snapshot(rig.driver)
     assert len(rig.checkpoints) == 1
     for _ in range(50):
         rig.submit()
@@ -58,11 +62,14 @@ def test_without_a_snapshot_the_member_continues_and_says_why(
         rig.submit(str(number), "v")
     assert (rig.driver.error, rig.checkpoints) == (None, [])
     assert "member a cannot compact its log: KeyValue holds a value" in caplog.text
-    status = status_of_member(rig.driver)
+    status = status_of_member(view_of(rig.driver))
     assert "Expected `str`" in str(status.log.compaction_error)
     del rig.state.items["wrong type"]
     rig.submit("k", "v" * 1000)
-    assert (len(rig.checkpoints), status_of_member(rig.driver).log.compaction_error) == (1, None)
+    assert (len(rig.checkpoints), status_of_member(view_of(rig.driver)).log.compaction_error) == (
+        1,
+        None,
+    )
 
 
 def test_a_snapshot_that_could_cause_an_election_is_logged(
@@ -78,7 +85,7 @@ def test_a_snapshot_that_could_cause_an_election_is_logged(
 
     rig = Rig(state=Slow())
     rig.driver.tick()
-    rig.driver.request_snapshot()
+    control.request_snapshot(rig.driver)
     assert "was blocked for 0.7 s" in caplog.text
 
 
@@ -92,7 +99,7 @@ def test_a_state_without_a_size_is_compacted_above_the_quota_and_gets_the_alarm(
     for _ in range(200):
         rig.submit("k", "v" * 1000)
     assert sum(map(len, rig.stored)) < 30_000
-    usage = status_of_member(rig.driver).quota
+    usage = status_of_member(view_of(rig.driver)).quota
     assert (usage.alarm, usage.refuses_growth) == (True, False)
     assert caplog.text.count("does not count its size") == 1
 

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from tests.unit.core.rig import Rig
 from wraft.core import Config
-from wraft.core._driver.state_transfer import StateTransfers
+from wraft.core._driver.peers.state_transfer import StateTransfers
 from wraft.core._wire.messages import StateChunk, StateRequest
 
 
@@ -13,7 +13,7 @@ def copies_of(rig: Rig) -> tuple[StateTransfers, list[StateRequest | StateChunk]
     """Return the copies of this member, whose clock stands at 0, and the messages they send."""
     sent: list[StateRequest | StateChunk] = []
     copies = StateTransfers(
-        rig.raft, rig.machine, rig.health, lambda _, message: sent.append(message), lambda: 0
+        rig.raft, rig.machine, rig.trust, lambda _, message: sent.append(message), lambda: 0
     )
     return copies, sent
 

@@ -13,8 +13,9 @@ from wraft.core import OutcomeUnknown, Role
 from wraft.core._commands.outcomes import Outcome
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.effects import PeersChanged
-from wraft.core._driver.peers import NeededPeers
-from wraft.core._driver.proposals import MAX_SMALL_BATCHES
+from wraft.core._driver import control
+from wraft.core._driver.peers.peers import NeededPeers
+from wraft.core._driver.requests.proposals import MAX_SMALL_BATCHES
 from wraft.core._types import COMMAND, Entry
 from wraft.core._wire.messages import (
     APPLIED,
@@ -145,7 +146,7 @@ def test_a_new_leader_gets_all_pending_requests() -> None:
     rig = Rig("abc").follow()
     answers = rig.submit()
     rig.driver.read(9.0, answers.append)
-    rig.driver.change_members(MembersChange(add=("d",)), 0, 9.0, answers.append)
+    control.change_members(rig.driver, MembersChange(add=("d",)), 0, 9.0, answers.append)
     rig.sent.clear()
     rig.deliver("c", append(2, 1, 1))
     assert {type(message) for message in rig.to("c")} == {

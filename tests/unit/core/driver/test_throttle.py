@@ -14,7 +14,7 @@ from wraft.core import Context, Overloaded, command
 from wraft.core._commands.outcomes import Outcome
 from wraft.core._config import MAX_UNAPPLIED_BYTES
 from wraft.core._consensus.effects import Proposed
-from wraft.core._driver.throttle import Throttle
+from wraft.core._driver.requests.throttle import Throttle
 from wraft.core._state_machine.sessions import (
     SessionCommands,
     decode_session_commands,

@@ -7,6 +7,7 @@ from tests.unit.core.support import append, configured
 from wraft.core import Role
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.effects import PeersChanged
+from wraft.core._driver import control, inbound
 from wraft.core._types import Release
 from wraft.core._wire.messages import AppendEntries, AppendReply, Greeting, Header, Recovered
 from wraft.core._wire.records import Incarnation
@@ -67,19 +68,19 @@ def test_snapshots() -> None:
     rig = alone()
     changes = Changes(rig.driver)
     rig.submit()
-    rig.driver.request_snapshot()
+    control.request_snapshot(rig.driver)
     assert changes.poll() == [SnapshotStored(3)]
 
 
 def test_peers_of_another_version_once_for_each_peer() -> None:
     rig, changes = follower()
     for _ in range(2):
-        rig.driver.deliver("b", b"\x03a later version")
+        inbound.deliver(rig.driver, "b", b"\x03a later version")
     dropped, incompatible = changes.poll()
     assert dropped == MessagesDropped(2)
     assert isinstance(incompatible, PeerIncompatible)
     assert incompatible.peer == "b"
-    rig.driver.deliver("b", b"\x03a later version")
+    inbound.deliver(rig.driver, "b", b"\x03a later version")
     assert changes.poll() == [MessagesDropped(1)]
 
 

@@ -7,10 +7,12 @@ from typing import Any
 import pytest
 from msgspec import Struct
 
+from tests.unit.core.rig import alone
 from wraft.core import Context
 from wraft.core._commands.outcomes import MAX_ERROR_CHARACTERS, Outcome
-from wraft.core._driver.apply import known_outcomes
 from wraft.core._driver.health import StateHealth
+from wraft.core._driver.requests.duplicates import known_outcomes
+from wraft.core._driver.trust import Trust
 from wraft.core._state_machine.sessions import (
     MAX_RESULT_BYTES,
     SessionCommands,
@@ -90,14 +92,18 @@ def nested(levels: int) -> list[object]:
 # --- apply --------------------------------------------------------------------------------------
 
 
+def known(data, machine):
+    return known_outcomes(data, machine, Trust(alone().raft, machine, StateHealth()))
+
+
 def test_repeated_commands_have_the_first_results() -> None:
     machine = counter()
     machine.apply(entry(machine, Add(1), Add(2)))
     data = entry(machine, Add(1), Add(2), Add(3))
-    assert known_outcomes(data, machine, StateHealth()) is None
+    assert known(data, machine) is None
     for _ in range(2):
         assert machine.apply(data)[2] == applied(1, 3, 6)
-    assert known_outcomes(data, machine, StateHealth()) == applied(1, 3, 6)
+    assert known(data, machine) == applied(1, 3, 6)
     assert machine.state == Counter(6)
 
 
@@ -185,7 +191,7 @@ def test_a_command_of_a_newer_version_is_an_error(command: bytes) -> None:
     data = encode_session_commands(SessionCommands("c", 1, 0, (command,)))
     for method in (
         counter().apply,
-        partial(known_outcomes, machine=counter(), health=StateHealth()),
+        partial(known, machine=counter()),
     ):
         with pytest.raises(UnsupportedVersion, match="cannot be read by this version of the state"):
             method(data)
@@ -249,7 +255,7 @@ def test_a_snapshot_contains_the_state_and_the_sessions() -> None:
     before.apply(data)
     after.restore(before.snapshot())
     assert after.state == Counter(3)
-    assert known_outcomes(data, after, StateHealth()) == applied(3)
+    assert known(data, after) == applied(3)
     assert after.snapshot() == before.snapshot()
 
 

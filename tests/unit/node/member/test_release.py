@@ -78,7 +78,7 @@ def test_replacing_text_in_every_file_does_not_rewrite_history(
     key = run("-m wraft new")
     # The member records a digest and crashes, so that its next start replays the log.
     crash = """sell()), flush=True)
-        member.node._started().corruption.record_before_stop()
+        member.node._started().parts.recorded.record_before_stop()
         await member.node.propose(Shop.sell())
         os._exit(0)"""
     (tmp_path / "shop.py").write_text("import os" + SCRIPT.replace("sell()))", crash))

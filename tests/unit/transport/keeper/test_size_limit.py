@@ -56,7 +56,7 @@ def limit(size: int) -> Limits:
 
 @pytest.fixture(autouse=True)
 def _measure_soon(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("wraft.core._driver.keeper_limit._MIN_INTERVAL", 0.01)
+    monkeypatch.setattr("wraft.core._driver.state.keeper_limit._MIN_INTERVAL", 0.01)
     monkeypatch.setattr("wraft.keeper._server._SPACE_SECONDS", 0)
     monkeypatch.setattr("wraft.keeper._server._IDLE_SPACE_SECONDS", 0)
 

@@ -108,7 +108,7 @@ async def test_a_repair_waits_until_the_state_is_kept_or_the_user_deletes_it(
     devices: Devices,
 ) -> None:
     victim = await devices.add(bootstrap=True)
-    keep: Any = victim.session.node._started().corruption.keep  # A repair needs it to return.
+    keep: Any = victim.session.node._started().parts.repair.keep  # A repair needs it to return.
     for _ in range(2):
         await victim.app.member.propose(Add(1))
         keep(None)

@@ -9,7 +9,7 @@ from tests.unit.core.releases import disguise
 from tests.unit.web.shell.browser import Add, Browser, Counter, CounterApp, Devices
 from tests.unit.web.shell.versions import totals
 from wraft.core import Context, Stopped
-from wraft.core._driver.marks import Marks
+from wraft.core._driver.agreement.marks import Marks
 from wraft.core._release import Runtime
 from wraft.core._state_machine.switching import Programs
 from wraft.core.memory import MemoryNetwork

@@ -334,7 +334,6 @@ class KeeperServer:
     def _on_hello(self, connection: MemberConnection, hello: frames.Hello) -> None:
         if error := self._check_token(hello.token):
             raise RejectionError("token", error)
-        connection.observes_limit = hello.observes_limit
         signed = frames.signed_bytes(connection.nonce, hello.member, hello.host)
         try:
             Ed25519PublicKey.from_public_bytes(hello.public_key).verify(hello.signature, signed)
@@ -390,14 +389,7 @@ class KeeperServer:
             now = time.monotonic()
             copy.waited = now - room.refused_at
             try:
-                reply = copy.answer(
-                    room.keeper,
-                    connection.member,
-                    header,
-                    request,
-                    now,
-                    observes_limit=connection.observes_limit,
-                )
+                reply = copy.answer(room.keeper, connection.member, header, request, now)
             except RejectionError as refusal:
                 room.refused_at = min(room.refused_at, now)
                 return _with_space(_describe(copy, refusal), copy, room, _SPACE_SECONDS)
@@ -545,7 +537,7 @@ class KeeperServer:
         receivers = [
             member
             for member in (room.members.values() if is_other or is_resized else ())
-            if member.is_greeted and (is_other or member.observes_limit)
+            if member.is_greeted
         ]
         if asker is not None and not asker.is_closed and asker not in receivers:
             receivers.append(asker)
@@ -665,7 +657,6 @@ class MemberConnection:
         self.is_greeted = False
         """Whether it was sent its first `Copy`. Only then do the others learn of it."""
         self.is_closed = False
-        self.observes_limit = False
         self.next_refusal = 0.0
         self._pending = 0
 

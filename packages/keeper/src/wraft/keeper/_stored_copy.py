@@ -6,13 +6,12 @@ commands*: those of the current term that have no other kind of entry in their m
 entries may use a reserve, and so may a snapshot, which needs space before it frees any. A leader
 whose entries are rejected takes a snapshot (see `wraft.core._consensus.extensions.keepers`).
 Only a command can shrink a state, and the keeper cannot tell which one does. So commands may use
-up to half of the reserve above `Limits.copy_bytes`, but wait ever longer as they approach that.
+most of the reserve, which is for the log and for deletions, but wait ever longer near its end.
 
-A leader that *observes the limit* keeps the state within it (`wraft.core._driver.keeper_limit`),
-so its commands may use most of a larger reserve without waiting: that is for the log, and for
-deletions. If such a leader finds the copy above the limit, because the operator has lowered that or
-an older leader has filled it, the reserve begins at the copy's size. This is granted once for each
-new limit, and shrinks with the copy, so a leader that lies cannot make it grow step by step.
+The leader keeps the state within `Limits.copy_bytes` (`wraft.core._driver.state.keeper_limit`). If
+a copy is above that, because the operator has lowered it, the reserve begins at the copy's size.
+This is granted once for each new limit, and shrinks with the copy, so a leader that lies cannot
+make it grow step by step.
 
 Reserves are not shared, because the keeper cannot tell a real election from an attacker's. Each
 copy has an *allowance*: its size plus `OWN_RESERVE`. `Limits.total_bytes` counts the allowance
@@ -314,16 +313,13 @@ class StoredCopy:
         self._version = (number, secret, state, checksum)
         self._transaction = transaction
         self._execute = transaction.database.execute
-        self._set_limits(observes_limit=False)
+        self._limit = self._with_reserve = 0
+        """Set before each write."""
         self._has_savepoint = False
         self._snapshot_size = 0
 
-    def _set_limits(self, *, observes_limit: bool) -> None:
+    def _set_limits(self) -> None:
         limit = self._transaction.limits.copy_bytes
-        self._observes_limit = observes_limit
-        if not observes_limit:
-            self._limit, self._with_reserve = limit, limit + max(limit, SMALLEST_RESERVE)
-            return
         state = self.state
         granted = self.used_bytes
         if state.size_limit == limit:
@@ -406,16 +402,13 @@ class StoredCopy:
         header: Header,
         request: KeeperRequest,
         now: float,
-        *,
-        observes_limit: bool = False,
     ) -> KeeperReply | None:
         """Like `Keeper.answer`.
 
-        :param observes_limit: see `Hello.observes_limit`
         :raises RejectionError: there is no space, or the request needs damaged data
         """
-        is_write = isinstance(request, AppendEntries | InstallSnapshot)
-        self._set_limits(observes_limit=observes_limit and is_write)
+        if isinstance(request, AppendEntries | InstallSnapshot):
+            self._set_limits()
         state = self.state
         used = self.used_bytes
         incoming = self.incoming_bytes
@@ -487,7 +480,7 @@ class StoredCopy:
         share = reserve or earned
         if self.used_bytes + size > self._limit + share * (self._with_reserve - self._limit):
             raise self._quota_error()
-        if self._observes_limit and not reserve:
+        if not reserve:
             reserve = 0.25  # These do not grow the state, so a snapshot frees that space again.
         self._make_room(self.used_bytes, size, reserve=reserve)
         self.used_bytes += size

@@ -118,10 +118,6 @@ class Config(Struct, frozen=True, kw_only=True):
     Set it where nobody can update the members in turn. Until the switch, this member holds back its
     queued commands, and keeps `Node.state` migrated.
     """
-    accept_amended_replay: bool = False
-    """Whether to continue with the new state if an amended release changes what the log means.
-    Otherwise, the member serves nothing until an operator calls `Admin.take_snapshot`.
-    """
     max_members: int = 128
     """The maximum number of voters and learners that a leader adds automatically; see
     `docs/explanation/performance.md` for the cost of each. At the limit, a new member displaces a

@@ -127,7 +127,7 @@ EntryKind: TypeAlias = Literal[0, 1, 2, 3]
 class Entry(Struct, frozen=True, array_like=True, gc=False):
     """A log entry. Its kind determines what `data` contains.
 
-    `time` is when the leader appended a COMMAND (`_driver.log_clock`).
+    `time` is when the leader appended a COMMAND (`_driver.clock.log_clock`).
     """
 
     index: Index

@@ -14,7 +14,7 @@ from wraft.core._consensus.extensions.lagging import lagging_members
 from wraft.core._consensus.extensions.releases import outdated_members
 from wraft.core._consensus.raft import Raft
 from wraft.core._driver.driver import Driver
-from wraft.core._driver.peer_headers import OtherCluster
+from wraft.core._driver.peers.peer_headers import OtherCluster
 from wraft.core._types import DRAFT, Index, NodeId, Role, Term, name_of
 
 

@@ -11,10 +11,11 @@ from typing import TYPE_CHECKING, Any, Final, Generic, Protocol, TypeVar, overlo
 from wraft.core._checks import check_flag, check_node_id, check_type, checked_timeout
 from wraft.core._commands import Call, Outcome
 from wraft.core._config import Advice
-from wraft.core._driver.apply import apply_to_copy
-from wraft.core._driver.background import BackgroundRunner
+from wraft.core._driver import control
 from wraft.core._driver.driver import Driver
-from wraft.core._driver.durable_queue import OwnerCheck, QueuedCommand
+from wraft.core._driver.requests.durable_queue import OwnerCheck, QueuedCommand
+from wraft.core._driver.state.background import BackgroundRunner
+from wraft.core._driver.state.entries import apply_to_copy
 from wraft.core._journal.startup import prepare_bootstrap
 from wraft.core._local_state.replica import LocalReplica
 from wraft.core._state_machine import Contents, Timeline, Timer
@@ -250,11 +251,8 @@ class Host(Generic[S_co]):
         This is also false while the latest commands await the confirmation of a leader that has
         other libraries, which `Status.state.error` does not report.
         """
-        driver = self._started()
-        if driver.why_unconfirmed():
-            return False
-        evidence = driver.machine.evidence
-        return not (evidence.foreign_change or evidence.foreign_failure)
+        trust = self._started().trust
+        return not (trust.why_no_snapshot() or trust.has_foreign_effects)
 
     def salvage(self) -> tuple[Contents, tuple[QueuedCommand, ...]]:
         """Return `contents` with the whole log applied, and the queued commands that it lacks.
@@ -305,7 +303,7 @@ class Host(Generic[S_co]):
 
         Returns False, having done nothing, if only `Admin.take_snapshot` can take one now.
         """
-        return self._started().start_snapshot()
+        return control.start_snapshot(self._started())
 
     def undo_changes(self) -> bool:
         """Undo any change that was made to the state outside a command. Return if there was one.

@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from wraft.core._checks import printable, requester
 from wraft.core._consensus.configuration import Configuration, encode_configuration
 from wraft.core._consensus.log import Restored
-from wraft.core._driver.backups import read_backup
+from wraft.core._driver.state.backups import read_backup
 from wraft.core._journal.drafts import promote_snapshot
 from wraft.core._journal.records import restore
 from wraft.core._journal.startup import (

@@ -14,11 +14,11 @@ from wraft.core._consensus.membership.bootstrap import awaits_voters, old_copies
 from wraft.core._consensus.membership.other_clusters import own_header
 from wraft.core._consensus.quorum import fault_tolerance
 from wraft.core._consensus.raft import Raft
-from wraft.core._driver.clock_check import ClockStatus
-from wraft.core._driver.corruption import Comparison, CorruptState, Mismatch
-from wraft.core._driver.driver import Driver
-from wraft.core._driver.peer_headers import OtherCluster
-from wraft.core._driver.quota import QuotaUsage
+from wraft.core._driver.agreement.findings import Comparison, CorruptState, Mismatch
+from wraft.core._driver.clock.clock_check import ClockStatus
+from wraft.core._driver.peers.peer_headers import OtherCluster
+from wraft.core._driver.state.quota import QuotaUsage
+from wraft.core._driver.view import MemberView
 from wraft.core._types import Index, NodeId, Role, Term, is_keeper
 from wraft.core.errors import RaftError
 
@@ -243,39 +243,34 @@ class Status(Struct, frozen=True, kw_only=True):
         return self.error_type == kind.__name__
 
 
-def status_of_member(driver: Driver) -> Status:
+def status_of_member(view: MemberView) -> Status:
     """Return a member's full status, including what only the driver knows."""
-    status = status_of(driver.raft, driver.error)
-    machine = driver.machine
-    blocked = driver.health.blocked
-    mirror = machine.programs.own.mirror
+    status, blocked = status_of(view.raft, view.error), view.blocked
     return replace(
         status,
-        clock=driver.wall_clocks.status,
-        comparison=driver.corruption.comparison(),
-        closed=driver.audit.configuration.is_closed,
-        error_type=driver.error_type,
-        quota=driver.quota.usage(),
+        clock=view.clock,
+        comparison=view.comparison,
+        closed=view.committed.is_closed,
+        error_type=view.error_type,
+        quota=view.quota,
         peers=replace(
             status.peers,
-            is_turned_away=driver.peers.full.refused_by is not None,
-            incompatible=dict(driver.peers.dropped.incompatible),
-            other_clusters=dict(driver.peers.headers.other_clusters),
+            is_turned_away=view.is_turned_away,
+            incompatible=view.incompatible,
+            other_clusters=view.other_clusters,
         ),
         state=replace(
             status.state,
-            error=driver.health.error,
-            missing_release=driver.health.missing_release,
-            newer_commands=driver.requests.queue.newer_commands,
-            migration_error=machine.programs.migration_error,
+            error=view.state_error,
+            missing_release=blocked.missing_release if blocked else 0,
+            newer_commands=view.newer_commands,
+            migration_error=view.migration_error,
             stuck_entry=blocked.entry if blocked else 0,
-            unstorable=machine.unstorable,
-            undone_change=None if mirror is None else mirror.undone,
+            unstorable=view.unstorable,
+            undone_change=view.undone_change,
         ),
         log=replace(
-            status.log,
-            compaction_error=driver.compaction_error,
-            snapshot_index=driver.journal.durable_snapshot_index,
+            status.log, compaction_error=view.compaction_error, snapshot_index=view.snapshot_index
         ),
     )
 

@@ -56,9 +56,9 @@ if TYPE_CHECKING:
     from wraft.core._api.clients import ClientPort
     from wraft.core._api.log_tail import DecodedEntry, latest_entries
     from wraft.core._consensus.effects import Proposed
-    from wraft.core._driver.backups import check_backup, read_backup
-    from wraft.core._driver.clock_check import describe_difference
-    from wraft.core._driver.proposals import Proposals, require_proposable
+    from wraft.core._driver.clock.clock_check import describe_difference
+    from wraft.core._driver.requests.proposals import Proposals, require_proposable
+    from wraft.core._driver.state.backups import check_backup, read_backup
     from wraft.core._observability.fault_tolerance import Level, describe_fault_tolerance
     from wraft.core._protection.shared_globals import AliasGuard
     from wraft.core._release.authoring import ReleaseError
@@ -68,11 +68,11 @@ if TYPE_CHECKING:
     from wraft.core._state_machine.sessions import SessionCommands, decode_session_commands
 else:
     _LAZY = {
-        "_driver.backups": ["check_backup", "read_backup"],
+        "_driver.state.backups": ["check_backup", "read_backup"],
         "_api.clients": ["ClientPort"],
         "_consensus.effects": ["Proposed"],
-        "_driver.clock_check": ["describe_difference"],
-        "_driver.proposals": ["Proposals", "require_proposable"],
+        "_driver.clock.clock_check": ["describe_difference"],
+        "_driver.requests.proposals": ["Proposals", "require_proposable"],
         "_api.log_tail": ["DecodedEntry", "latest_entries"],
         "_observability.fault_tolerance": ["Level", "describe_fault_tolerance"],
         "_protection.shared_globals": ["AliasGuard"],

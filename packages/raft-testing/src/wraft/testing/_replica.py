@@ -5,8 +5,8 @@ from typing import Any, Generic, TypeVar, cast, overload
 
 from wraft.core import Call, StateChecks
 from wraft.core._commands.methods import QueryOf
-from wraft.core._driver.countdowns import Countdowns
-from wraft.core._driver.proposals import require_proposable
+from wraft.core._driver.clock.countdowns import Countdowns
+from wraft.core._driver.requests.proposals import require_proposable
 from wraft.core._protection.determinism.muting import muted
 from wraft.core._release.read_only.search import doubt_about
 from wraft.core._release.rules import check_state

@@ -19,8 +19,9 @@ from wraft.core._config import Config
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.effects import Bootstrap, OperationRequested
 from wraft.core._consensus.membership import bootstrap
+from wraft.core._driver import control, stopping
 from wraft.core._driver.driver import Driver
-from wraft.core._driver.operations import OperationDone
+from wraft.core._driver.requests.operations import OperationDone
 from wraft.core._journal.startup import begin_with_snapshot
 from wraft.core._state_machine import Contents, StateMachine
 from wraft.core._types import ANY_INDEX, CLOSED, Index, NodeId
@@ -246,7 +247,9 @@ class Admin:
         driver = self._started()
         driver.require_running()
         driver.audit.log_transfer(to, requester(by))
-        return str(await self._operate(lambda done: driver.transfer_leadership(to, seconds, done)))
+        return str(
+            await self._operate(lambda done: control.transfer_leadership(driver, to, seconds, done))
+        )
 
     def step_down(self) -> bool:
         """If this member is the leader, ask another voter to start an election immediately.
@@ -260,7 +263,7 @@ class Admin:
             driver = self._started()
         except Stopped:
             return False
-        return driver.step_down()
+        return stopping.step_down(driver)
 
     def take_snapshot(self, *, accept_replay: bool = False) -> None:
         """Take a snapshot of the state now, and compact the journal.
@@ -276,8 +279,8 @@ class Admin:
         driver = self._started()
         if driver.error is not None:
             raise Stopped(f"this member cannot take a snapshot: {driver.error}")
-        driver.request_snapshot(accept_replay=accept_replay)
-        if reason := driver.why_no_snapshot():
+        control.request_snapshot(driver, accept_replay=accept_replay)
+        if reason := control.why_no_snapshot(driver):
             raise StateFailed(reason)
 
     async def confirm_leader(self, *, timeout: float | None = None) -> None:  # noqa: ASYNC109 - it ends in an error, not a cancellation
@@ -297,7 +300,7 @@ class Admin:
         Raises as `Node.read` does.
         """
         await self.confirm_leader(timeout=timeout)
-        return self._started().backup()
+        return control.backup_of(self._started())
 
     def export_json(self) -> bytes:
         """Return the fields of this member's state as JSON. It may be stale: see `Node.read`.
@@ -308,7 +311,7 @@ class Admin:
         :raises StateFailed: JSON cannot represent the state
         :raises Stopped: this node was never started
         """
-        return self._started().export_json()
+        return control.state_as_json(self._started())
 
     async def prepare_successor(
         self, storage: Storage, *, cluster: str, metadata: Mapping[str, bytes]
@@ -340,7 +343,9 @@ class Admin:
             release=last.release,
             metadata=tuple(sorted(metadata.items())),
         ).with_members([driver.raft.node_id], ())
-        await begin_with_snapshot(storage, driver.raft.node_id, first, driver.snapshot_of_state())
+        await begin_with_snapshot(
+            storage, driver.raft.node_id, first, control.snapshot_of_state(driver)
+        )
 
     def survey_logs(self) -> None:
         """Ask all connected peers where their logs end, if there is no leader.
@@ -405,7 +410,7 @@ class Admin:
         limit = self._change_timeout if seconds is None else seconds
         driver = self._started()
         index = await self._operate(
-            lambda done: driver.change_members(change, expected_index, limit, done)
+            lambda done: control.change_members(driver, change, expected_index, limit, done)
         )
         return int(index)
 

@@ -10,11 +10,12 @@ from typing import TYPE_CHECKING, Any
 
 from wraft.core._consensus.effects import Proposed
 from wraft.core._driver.health import active_version
+from wraft.core._driver.inbound import propose_for
 from wraft.core._types import RequestId, generation_of
 from wraft.core._wire.messages import Header
 
 if TYPE_CHECKING:  # A client should not load the algorithm.
-    from wraft.core._driver.remote_clients import RemoteClient
+    from wraft.core._driver.requests.remote_clients import RemoteClient
     from wraft.core.host import Host
 
 
@@ -67,7 +68,7 @@ class ClientPort:
         :raises Stopped: this member has stopped
         :raises StateFailed: this member's replay differed
         """
-        self._driver.propose_for(self._client, Proposed(request, data))
+        propose_for(self._driver, self._client, Proposed(request, data))
 
     def close(self) -> None:
         """Unregister the client. Commands that it has proposed may still be applied."""

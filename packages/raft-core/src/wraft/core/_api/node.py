@@ -45,13 +45,17 @@ from wraft.core._consensus.extensions.amnesia import recovery_warning
 from wraft.core._consensus.extensions.keepers import is_uploading
 from wraft.core._consensus.log import Restored
 from wraft.core._consensus.raft import Raft
-from wraft.core._driver.background import BackgroundRunner
-from wraft.core._driver.corruption import CorruptState
+from wraft.core._driver import control, inbound, stopping
+from wraft.core._driver.agreement.findings import CorruptState
+from wraft.core._driver.assembly import Member, Ports
 from wraft.core._driver.driver import Driver
-from wraft.core._driver.durable_queue import DurableQueue
 from wraft.core._driver.health import StateHealth
-from wraft.core._driver.peers import NeededPeers
-from wraft.core._driver.proposals import Proposals
+from wraft.core._driver.peers.peers import NeededPeers
+from wraft.core._driver.requests.durable_queue import DurableQueue
+from wraft.core._driver.requests.proposals import Proposals
+from wraft.core._driver.state.background import BackgroundRunner
+from wraft.core._driver.trust import Trust
+from wraft.core._driver.view import view_of
 from wraft.core._journal.drafts import open_draft
 from wraft.core._journal.startup import open_journal, record_start
 from wraft.core._local_state.replica import LocalReplica
@@ -431,7 +435,7 @@ class Node(Generic[S_co]):
         try:
             answer = await answered
         except asyncio.CancelledError:
-            driver.forget(request)
+            driver.requests.proposals.forget(request)
             raise
         if isinstance(answer, RaftError):
             raise driver.requests.explain(answer)
@@ -490,7 +494,7 @@ class Node(Generic[S_co]):
         try:
             answer = await answered
         except asyncio.CancelledError:
-            driver.forget(*requests)
+            driver.requests.proposals.forget(*requests)
             raise
         if isinstance(answer, RaftError):
             raise driver.requests.explain(answer)
@@ -551,7 +555,7 @@ class Node(Generic[S_co]):
         try:
             await answered
         except asyncio.CancelledError:
-            self._started().forget_read(read)
+            self._started().requests.reads.forget(read)
             raise
         if errors:
             raise errors[0]
@@ -585,14 +589,14 @@ class Node(Generic[S_co]):
 
         :raises Stopped: this node was never started
         """
-        return self._started().log_time()
+        return self._started().parts.log_clock.stamp(self._clock()) / 1e6
 
     def status(self) -> Status:
         """Return this member's view of the cluster.
 
         :raises Stopped: it was never started
         """
-        return status_of_member(self._started())
+        return status_of_member(view_of(self._started()))
 
     async def wait(
         self, condition: Callable[[Status], object], *, timeout: float | None = None
@@ -717,23 +721,12 @@ class Node(Generic[S_co]):
 
     def _make_driver(self, restored: Restored) -> Driver:
         config = self.config
-        storage = self._storage
         proposals = Proposals(
             config,
             f"{self._rng.getrandbits(64):016x}",
             first=self._rng.getrandbits(47),
             sender=self.node_id,
             converter=self._programs.own.converter,
-        )
-        queue = DurableQueue(
-            self._queue_storage,
-            self._machine,
-            self._health,
-            config,
-            client=token_hex(8),
-            first=randbits(47),
-            sender=self.node_id,
-            is_owner=self.host.is_owner,
         )
         raft = Raft(
             config,
@@ -745,14 +738,30 @@ class Node(Generic[S_co]):
         )
         if raft.amnesia.recovering or raft.amnesia.recovered_alone:
             _log.warning("member %s %s", self.node_id, recovery_warning(raft))
-        return Driver(
-            raft,
+        trust = Trust(raft, self._machine, self._health)
+        queue = DurableQueue(
+            self._queue_storage,
             self._machine,
-            proposals,
-            queue,
-            health=self._health,
+            trust,
+            config,
+            client=token_hex(8),
+            first=randbits(47),
+            sender=self.node_id,
+            is_owner=self.host.is_owner,
+        )
+        member = Member(
             restored=restored,
-            storage=storage,
+            raft=raft,
+            machine=self._machine,
+            trust=trust,
+            proposals=proposals,
+            queue=queue,
+        )
+        return Driver(member, self._ports())
+
+    def _ports(self) -> Ports:
+        return Ports(
+            storage=self._storage,
             send=self._transport.send,
             clock=self._clock,
             wall_clock=self.host.wall_clock,
@@ -770,7 +779,11 @@ class Node(Generic[S_co]):
         try:
             if isinstance(self._transport, KeepingTransport):
                 self._transport.observe_limits(driver.on_keeper_limit)
-            await self._transport.start(self.node_id, driver.deliver, driver.peers_changed)
+            await self._transport.start(
+                self.node_id,
+                partial(inbound.deliver, driver),
+                partial(inbound.peers_changed, driver),
+            )
         except RaftError:
             raise
         except Exception as error:
@@ -793,9 +806,10 @@ class Node(Generic[S_co]):
     async def _transfer_before_stop(self) -> None:
         driver = self._started()
         try:
-            driver.close_term()
+            stopping.close_term(driver)
             with suppress(TimedOut, Stopped):
-                await self.wait(lambda _: driver.is_term_closed, timeout=driver.closing_timeout)
+                seconds = stopping.closing_timeout(driver)
+                await self.wait(lambda _: stopping.is_term_closed(driver), timeout=seconds)
             with anyio.move_on_after(self.config.storage_timeout):
                 while self._snapshot_on_exit and is_uploading(driver.raft):  # noqa: ASYNC110 - rare
                     await anyio.sleep(self.config.heartbeat_interval)
@@ -808,7 +822,7 @@ class Node(Generic[S_co]):
             self._snapshot_on_exit &= not is_uploading(driver.raft)
             self.admin.step_down()
             if self._snapshot_on_exit:
-                driver.request_snapshot()
+                control.request_snapshot(driver)
 
     async def _halt_and_disconnect(self, driver: Driver) -> None:
         self._replica.close()

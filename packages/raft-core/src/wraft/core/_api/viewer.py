@@ -7,7 +7,7 @@ from typing import Generic, TypeVar, cast
 from wraft.core._consensus.configuration import Configuration, decode_configuration
 from wraft.core._consensus.log import Snapshot
 from wraft.core._consensus.membership.other_clusters import check_app
-from wraft.core._driver.apply import apply_entry, install, noting_digest
+from wraft.core._driver.state.entries import apply_entry, install, noting_digest
 from wraft.core._journal.saved_log import is_saved_log
 from wraft.core._release import check_state
 from wraft.core._state_machine import StateMachine

@@ -107,7 +107,7 @@ class Declared(Struct, frozen=True):
 
 
 class Marked(Struct, frozen=True):
-    """A leader appends a NOOP with this data (`_driver.marks`). Other members ignore this."""
+    """A leader appends a NOOP with this data (a mark). Other members ignore this."""
 
     data: bytes
 

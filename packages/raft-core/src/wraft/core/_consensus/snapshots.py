@@ -24,7 +24,7 @@ def on_snapshot_taken(raft: RaftState, item: SnapshotTaken) -> None:
     """Store a snapshot of this member's state, and compact the log.
 
     The snapshot is ignored if one from the leader replaced the state in the same step. After a
-    repair (`_driver.corruption`), it replaces an existing snapshot at the same index.
+    repair (`_driver.agreement.repair`), it replaces an existing snapshot at the same index.
 
     :raises InvariantBroken: the snapshot covers an entry that this member has not applied
     """

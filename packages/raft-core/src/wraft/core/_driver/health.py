@@ -1,8 +1,7 @@
-"""Why a member's state cannot be used, although the member still stores entries and votes."""
+"""The conclusions of `trust` as plain attributes, for code that runs with every command."""
 
 from msgspec import Struct
 
-from wraft.core._consensus.state import RaftState
 from wraft.core._state_machine import StateMachine
 from wraft.core._types import Index
 
@@ -18,58 +17,24 @@ class Blocked(Struct, frozen=True):
 
 
 class StateHealth(Struct):
-    """What the parts of a driver know to be wrong with the state. A leader's snapshot heals it."""
+    """What is known to be wrong with a member's state. Only `Trust` changes it."""
 
     blocked: Blocked | None = None
     replay_error: str | None = None
-    """How the replay differed from the log's marks (`replay`) or from the recorded digest
-    (`corruption`). Such a member continues to apply entries, but gives nobody its results."""
-    may_adopt: bool = False
-    """Whether marks have revealed `replay_error`, so that a peer without one is right."""
-    abstains: bool = False
-    """Whether only an operator can end `replay_error`. As leader, this member then makes no marks,
-    so that the others need not wait for them."""
+    """How the replay differed, or why it cannot be confirmed."""
+    error: str | None = None
+    """The message of either fault."""
     vouches: bool = False
-    """Whether this member leads, and decides what the commands of its term do (`results`)."""
-    awaits_storage: bool = False
-    """Whether the state was adopted and is not durable yet. A leader does not vouch for it, because
-    after a crash its runtime could not reproduce what its marks build on."""
+    """Whether this member leads, and decides what the commands of its term do."""
+    has_other_author: bool = False
+    """Whether commands may have another effect here than at their leader."""
     awaits_mark: bool = False
     """Whether the state has commands that their leader, with another runtime, may have refused."""
-
-    def heal(self) -> None:
-        """Note that the state has been replaced, confirmed or accepted."""
-        self.replay_error = None
-        self.may_adopt = self.abstains = False
-
-    @property
-    def error(self) -> str | None:
-        """The message of either fault, or None."""
-        return self.blocked.message if self.blocked else self.replay_error
 
     @property
     def missing_release(self) -> int:
         """The number of the cluster's release if this member lacks it; otherwise 0."""
         return self.blocked.missing_release if self.blocked else 0
-
-
-def is_unconfirmed(raft: RaftState, machine: StateMachine) -> bool:
-    """Whether the state may not be the acknowledged one, although nothing is reported yet."""
-    evidence = machine.evidence
-    # While the author of those commands leads, it has the data and will mark it.
-    has_author = raft.leader is not None and evidence.term == raft.term
-    return (_is_foreign(machine) and not has_author) or bool(evidence.suspect_since)
-
-
-def is_provisional(raft: RaftState, machine: StateMachine) -> bool:
-    """Whether a follower's state may differ from its leader's, who has yet to mark that."""
-    return raft.leadership is None and _is_foreign(machine)
-
-
-def _is_foreign(machine: StateMachine) -> bool:
-    evidence = machine.evidence
-    evidence.note_runtime(machine.programs.runtime)
-    return bool(evidence.foreign_change or evidence.foreign_failure or evidence.awaits_author)
 
 
 def active_version(machine: StateMachine, health: StateHealth) -> int:

@@ -9,6 +9,7 @@ from wraft.core._checks import check_type
 from wraft.core._consensus.extensions.lagging import lagging_members
 from wraft.core._consensus.extensions.releases import outdated_members
 from wraft.core._driver.driver import Driver
+from wraft.core._driver.view import MemberView, view_of
 from wraft.core._state_machine import Observers
 from wraft.core._types import Index, NodeId
 from wraft.core.errors import InvalidConfig
@@ -104,39 +105,39 @@ class Notifications:
 
     def _notify_changes(self, driver: Driver) -> None:
         self._dropped = driver.peers.dropped.count
-        if self._repairs != driver.corruption.repairs:
-            self._repairs = driver.corruption.repairs
+        if self._repairs != driver.parts.findings.repairs:
+            self._repairs = driver.parts.findings.repairs
             self._state.call()
         if self._events and self._changes is not None:
             for event in self._changes.poll():
                 self._events.call(event)
         if self._status:
-            self._notify_status(driver)
+            self._notify_status(view_of(driver))
 
-    def _notify_status(self, driver: Driver) -> None:
-        raft = driver.raft
+    def _notify_status(self, view: MemberView) -> None:
+        raft = view.raft
         status = (
             raft.role,
             raft.leader,
             raft.term,
             raft.configuration_index,
-            driver.audit.configuration.metadata,
+            view.committed.metadata,
             raft.connected,
-            driver.error,
-            tuple(driver.peers.dropped.incompatible),
-            tuple(driver.peers.headers.other_clusters),
-            driver.health.error,
-            driver.machine.unstorable,
-            driver.quota.usage().alarm,
-            driver.corruption.corrupt_members,
-            driver.health.awaits_mark,
+            view.error,
+            tuple(view.incompatible),
+            tuple(view.other_clusters),
+            view.state_error,
+            view.unstorable,
+            view.quota.alarm,
+            view.comparison.corrupt_members,
+            view.comparison.awaits_leader,
             outdated_members(raft),
             lagging_members(raft),
             (raft.amnesia.recovering, len(raft.amnesia.recovering_members)),
         )
         if status != self._last_status:
             self._last_status = status
-            self._status.call(status_of_member(driver))
+            self._status.call(status_of_member(view))
 
 
 class Callbacks(Generic[Arguments]):

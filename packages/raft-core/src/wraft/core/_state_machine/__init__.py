@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     )
     from wraft.core._state_machine.observers import ENTRY_INDEX, PROGRESS_COUNT, Observers
     from wraft.core._state_machine.quota import Quota
-    from wraft.core._state_machine.state_machine import StateMachine, has_evidence
+    from wraft.core._state_machine.state_machine import StateMachine
     from wraft.core._state_machine.timeline import TIMER_INTERVAL, Contents, Timeline, Timer
 else:
 
@@ -76,6 +76,5 @@ __all__ = [
     "encode_mark",
     "encode_session_commands",
     "encode_timer_entry",
-    "has_evidence",
     "last_digest_mark",
 ]

@@ -2,10 +2,10 @@
 
 A release pins the author's code, but not Python or the libraries that it calls, so the same log can
 have another effect after an upgrade. The leader therefore records the effect in the log, as *marks*
-in the data of NOOP entries (`_driver.marks`), and whoever applies the log compares its own:
+in the data of NOOP entries (`_driver.agreement`), and whoever applies the log compares its own:
 
 - Each mark has a checksum of the commands that failed since the previous one. No failure is
-  reported before its mark is committed (`_driver.results`).
+  reported before its mark is committed (`_driver.trust`).
 - Some marks also have the digest of the state, which settles everything before it.
 
 A term can end before its last commands are marked. Their success may have been acknowledged, and
@@ -31,6 +31,7 @@ from msgspec import Struct
 from wraft.core._release import Runtime
 from wraft.core._types import MAX_COUNT, NOOP, Entry, Index, Term
 from wraft.core._wire.decoding import MsgpackDecoder
+from wraft.core.errors import InvariantBroken
 
 _FORMAT: Final = b"\x01"
 """Change it if equal states get other digests. A mark of another format counts as none."""
@@ -94,7 +95,16 @@ def last_digest_mark(entries: Sequence[Entry]) -> Mark | None:
 
 
 class Evidence(Struct, array_like=True):
-    """How far the marks confirm a state. Snapshots store it, so that it stays with that state."""
+    """How far the marks confirm a state. Snapshots store it, so that it stays with that state.
+
+    Its indexes keep this order, which `validate` checks. Those in brackets may also be 0::
+
+        digested <= marked                     known_after <= marked
+        digested < [foreign_change] <= undecided <= noted <= changed
+                   [foreign_failure] <= undecided
+        marked < each of failures <= changed
+        first <= last of [difference] <= suspect_since
+    """
 
     author: Author | None = None
     """From the latest mark, or None while the log has no marks."""
@@ -129,6 +139,29 @@ class Evidence(Struct, array_like=True):
     def unknown(cls) -> Evidence:
         """Return the evidence for a snapshot that has none."""
         return cls(changed=MAX_COUNT)
+
+    def validate(self) -> None:
+        """Check the order of the indexes. The simulator calls this after each step.
+
+        :raises InvariantBroken: the message names the relation
+        """
+        unmarked = range(self.marked + 1, self.changed + 1)
+        first, last = self.difference or (0, 0)
+        relations = {
+            "digested <= marked": self.digested <= self.marked,
+            "known_after <= marked": self.known_after <= self.marked,
+            "digested < foreign_change": not 0 < self.foreign_change <= self.digested,
+            "foreign_change <= undecided": self.foreign_change <= self.undecided,
+            "foreign_failure <= undecided": self.foreign_failure <= self.undecided,
+            "undecided <= noted <= changed": self.undecided <= self.noted <= self.changed,
+            "marked < failures <= changed": all(
+                self.marked < at <= self.changed for at in failures
+            ),
+            "difference <= suspect_since": first <= last <= self.suspect_since,
+        }
+        for relation, holds in relations.items():
+            if not holds:
+                raise InvariantBroken(f"{relation} is false for {self}")
 
     def checksum(self, after: Index, index: Index) -> int:
         """Identify the failures in the entries from `after + 1` to `index`. It is 0 for none."""

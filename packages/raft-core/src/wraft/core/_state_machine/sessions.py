@@ -11,7 +11,7 @@ proposed, a number that all members agree on. When a session expires, the `horiz
 its last command. A command proposed before the horizon by a client without a session may be a
 duplicate, so it gets EXPIRED and is not applied. Its proposer also applies the log, and so knows
 whether the command was applied earlier. If not, it retries with a new `proposed_at`
-(`_driver.proposals`).
+(`_driver.requests.proposals`).
 
 Clients do not register: their first command starts a session. Clients whose names share a prefix up
 to a "/", such as those of one token, form a group, which cannot evict all other sessions.

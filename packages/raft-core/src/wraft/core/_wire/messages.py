@@ -200,7 +200,7 @@ class FetchReply(Struct, frozen=True, array_like=True, tag=23):
     `after_term` is the term at `request.after`, or None if that entry is missing or compacted.
     `commit_term` is the term at `commit_index`. `leader_silence` is the number of
     milliseconds since the keeper last heard from a leader, or None if none is connected.
-    `time` is the keeper's wall clock (`_driver.clock_check`).
+    `time` is the keeper's wall clock (`_driver.clock.clock_check`).
     """
 
     term: Term
@@ -409,8 +409,8 @@ class Greeting(Struct, frozen=True, array_like=True, tag=20, gc=False):
 
     Its header identifies the sender's cluster, and its fields give that cluster's number of voters
     and the highest index that the sender knows to be committed. `time` is the sender's wall clock,
-    and `asks_time` requests a greeting in return (`_driver.clock_check`). With `is_full`, a leader
-    tells the receiver that it has no place for it (`_driver.full_cluster`).
+    and `asks_time` requests a greeting in return (`_driver.clock`). With `is_full`, a leader
+    tells the receiver that it has no place for it (`_driver.peers.full_cluster`).
     """
 
     voters: Count
@@ -420,7 +420,7 @@ class Greeting(Struct, frozen=True, array_like=True, tag=20, gc=False):
     is_full: bool = False
 
 
-# --- application messages, which are not replicated (`_driver.datagrams`) -----------------------
+# --- application messages, which are not replicated (`_driver.peers.datagrams`) -------------------
 
 
 MAX_DATAGRAM_BYTES: Final = 16 * 1024
@@ -447,7 +447,7 @@ class Datagrams(Struct, frozen=True, array_like=True, tag=21):
     datagrams: tuple[Datagram, ...]
 
 
-# --- copies of the state (`_driver.state_transfer`) -----------------------------------------------
+# --- copies of the state (`_driver.peers.state_transfer`) -----------------------------------------
 
 
 @final
@@ -475,7 +475,7 @@ class StateChunk(Struct, frozen=True, array_like=True, tag=41, gc=False):
     """The cluster's metadata at `index`. Only the first chunk has it."""
 
 
-# --- digests of the state (`_driver.corruption`) ------------------------------------------------
+# --- digests of the state (`_driver.agreement.rounds`) ------------------------------------------
 
 
 @final

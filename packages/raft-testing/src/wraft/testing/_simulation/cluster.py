@@ -21,6 +21,7 @@ from wraft.core._consensus.effects import (
     Received,
 )
 from wraft.core._consensus.raft import Raft
+from wraft.core._driver.view import view_of
 from wraft.core._journal.records import BOOTSTRAP_TERM, bootstrap_record, first_record
 from wraft.core._keeper import KeeperReply
 from wraft.core._release.catalog import releases_of
@@ -34,7 +35,7 @@ from wraft.core._wire.messages import (
     Header,
 )
 from wraft.core._wire.records import Step, encode_record
-from wraft.core.errors import JournalDamaged, Superseded
+from wraft.core.errors import InvariantBroken, JournalDamaged, Superseded
 from wraft.testing._invariants import Invariants
 from wraft.testing._invariants.base import Durable, InvariantViolated, MemberView
 from wraft.testing._invariants.clients import ClientHistory
@@ -287,7 +288,7 @@ class SimulatedCluster:
         if member.storage.flipped is not None:
             raise InvariantViolated("damage", f"{name} starts with a flipped bit")
         assert member.driver is not None
-        member.driver.corruption.keep = lambda _: self.record("repaired", name)
+        member.driver.parts.repair.keep = lambda _: self.record("repaired", name)
         self._running[name] = raft
         self.invariants.started(raft, member.storage.durable)
         self.network.start(name, member.incarnation)
@@ -454,10 +455,18 @@ class SimulatedCluster:
             self.trace("step", raft.node_id, _describe_member(raft), *map(_describe_input, inputs))
         self._count(raft, inputs, output)
         self.check(self.invariants.stepped, raft, output)
+        self._check_evidence(raft.node_id)  # As the previous step has left it.
+
+    def _check_evidence(self, name: NodeId) -> None:
+        try:
+            if (driver := self.members[name].driver) is not None:
+                driver.machine.evidence.validate()
+        except InvariantBroken as error:
+            self.violation = self.violation or InvariantViolated("evidence", f"{name}: {error}")
 
     def _check_replay(self, name: NodeId) -> None:
         driver = self.members[name].driver
-        if driver is not None and driver.corruption.comparison().replay_differs:
+        if driver is not None and view_of(driver).comparison.replay_differs:
             self.counts["replay differed"] += 1
             if name not in self.corrupted:
                 violation = InvariantViolated("no false alarm", f"{name}: {driver.health.error}")

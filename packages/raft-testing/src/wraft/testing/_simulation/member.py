@@ -13,10 +13,13 @@ from wraft.core._commands.outcomes import Outcome
 from wraft.core._consensus.effects import Input, Output, Proposed
 from wraft.core._consensus.log import Restored
 from wraft.core._consensus.raft import Raft
+from wraft.core._driver import control, inbound
+from wraft.core._driver.assembly import Member, Ports
 from wraft.core._driver.driver import Driver
-from wraft.core._driver.durable_queue import DurableQueue
 from wraft.core._driver.health import StateHealth
-from wraft.core._driver.proposals import Proposals
+from wraft.core._driver.requests.durable_queue import DurableQueue
+from wraft.core._driver.requests.proposals import Proposals
+from wraft.core._driver.trust import Trust
 from wraft.core._journal.records import restore
 from wraft.core._state_machine.observers import Observers
 from wraft.core._state_machine.sessions import MAX_CLIENTS
@@ -95,14 +98,14 @@ class PausableDriver(Driver):
 
     def resume(self) -> None:
         self.paused = False
-        self._pump(tick=self._ticked)
+        self.pump(tick=self._ticked)
 
-    def _pump(self, *, tick: bool = False) -> None:
+    def pump(self, *, tick: bool = False) -> None:
         if self.paused:
             self._ticked = self._ticked or tick
         else:
             self._ticked = False
-            super()._pump(tick=tick)
+            super().pump(tick=tick)
 
 
 class MemberClock:
@@ -237,21 +240,23 @@ class SimulatedMember:
             is_lazy=not self.config.switch_immediately,
             max_clients=self.max_clients,
         )
-        health = StateHealth()
         release = self._machine.programs.releases.pinned
         raft = ObservedRaft(
             self.config, restored, rng=self._rng, now=self.clock.now(), release=release
         )
         raft.hooks = self._hooks
-        self.queue = self._new_queue(health)
+        trust = Trust(raft, self._machine, StateHealth())
+        self.queue = self._new_queue(trust)
         wrong_by = Random(f"{self.node_id} {self.clock.now()}").choice(_WALL_CLOCK_ERRORS)
-        self.driver = PausableDriver(
-            raft,
-            self._machine,
-            self._new_proposals(),
-            self.queue,
-            health=health,
+        member = Member(
             restored=restored,
+            raft=raft,
+            machine=self._machine,
+            trust=trust,
+            proposals=self._new_proposals(),
+            queue=self.queue,
+        )
+        ports = Ports(
             storage=_StorageOfIncarnation(self),
             send=partial(self._hooks.send, self.node_id),
             clock=self.clock.now,
@@ -259,6 +264,7 @@ class SimulatedMember:
             pumped=self._pumped,
             background=self.background,
         )
+        self.driver = PausableDriver(member, ports)
         return raft
 
     def _pumped(self) -> None:
@@ -312,13 +318,13 @@ class SimulatedMember:
         proposals.hooks = self._hooks
         return proposals
 
-    def _new_queue(self, health: StateHealth) -> DurableQueue:
+    def _new_queue(self, trust: Trust) -> DurableQueue:
         client = f"{self.node_id}.{self.incarnation}.queue"
         first = Random(client).getrandbits(47)
         queue = DurableQueue(
             self.queue_storage,
             self._machine,
-            health,
+            trust,
             self.config,
             client=client,
             first=first,
@@ -341,7 +347,7 @@ class SimulatedMember:
 
     def deliver(self, sender: NodeId, payload: bytes) -> None:
         if self.driver is not None:
-            self.driver.deliver(sender, payload)
+            inbound.deliver(self.driver, sender, payload)
 
     def put(self, item: Input) -> None:
         if self.driver is not None:
@@ -352,8 +358,8 @@ class SimulatedMember:
             self.driver.tick()
 
     def take_snapshot(self) -> None:
-        if self.driver is not None and not self.driver.start_snapshot():
-            self.driver.request_snapshot()
+        if self.driver is not None and not control.start_snapshot(self.driver):
+            control.request_snapshot(self.driver)
 
     def submit(self, name: int, done: Callable[[Outcome | RaftError], None]) -> None:
         """Propose to append `name` to the ledger. The member must be running."""

@@ -63,7 +63,7 @@ class Hello(Struct, frozen=True, array_like=True, tag=2):
     token: Annotated[str, Meta(max_length=4096)] = ""
     host: Annotated[str, Meta(max_length=255)] = ""
     observes_limit: bool = False
-    """As leader, this member refuses commands that would grow the state beyond `Copy.max_bytes`."""
+    """Members send True, and keepers ignore it. Earlier keepers give less space without it."""
 
 
 class Copy(Struct, frozen=True, array_like=True, tag=3):

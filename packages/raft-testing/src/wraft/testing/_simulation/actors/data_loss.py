@@ -4,7 +4,9 @@ from random import Random
 
 from wraft.core import NodeId, Role
 from wraft.core._consensus.log import Restored
+from wraft.core._driver import control
 from wraft.core._driver.driver import Driver
+from wraft.core._driver.view import view_of
 from wraft.core._journal.records import restore
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._types import COMMAND, Index, generation_of
@@ -256,19 +258,19 @@ class Corruptions(Actor):
         """Return the running members whose replay differs."""
         members = self._cluster.members.values()
         drivers = [member.driver for member in members if member.running and member.driver]
-        return [driver for driver in drivers if driver.corruption.comparison().replay_differs]
+        return [driver for driver in drivers if view_of(driver).comparison.replay_differs]
 
     def accept_replays(self) -> None:
         """Accept the replay of each member that is in doubt, as an operator would."""
         for driver in self._in_doubt():
             self._cluster.record("replay accepted", driver.raft.node_id)
-            driver.request_snapshot(accept_replay=True)
+            control.request_snapshot(driver, accept_replay=True)
 
     def are_repaired(self) -> bool:
         """Whether all members have the same state, and know it."""
         members = [member for member in self._cluster.members.values() if member.running]
         return all(
-            member.ledger == members[0].ledger and not member.driver.corruption.corrupt_members
+            member.ledger == members[0].ledger and not member.driver.parts.findings.corrupt_members
             for member in members
             if member.driver is not None
         )

@@ -5,6 +5,7 @@ from functools import partial
 from random import Random
 
 from wraft.core import NodeId
+from wraft.core._driver import control, stopping
 from wraft.testing._simulation.actors.base import Actor
 from wraft.testing._simulation.actors.clients import Writers
 from wraft.testing._simulation.cluster import SimulatedCluster
@@ -78,14 +79,14 @@ class MemberFaults(Actor):
             return
         down = random_delay(rng, cluster.profile.down_time)
         if rng.random() < 0.5:
-            has_successor = member.driver.step_down()
+            has_successor = stopping.step_down(member.driver)
             cluster.record("leader stops immediately" if has_successor else "shutdown")
             self._stop(name, member.incarnation, down)
             return
         cluster.record("shutdown")
         limit = cluster.config.election_timeout
         incarnation = member.incarnation
-        member.driver.transfer_leadership(None, limit, lambda _: None)
+        control.transfer_leadership(member.driver, None, limit, lambda _: None)
         cluster.schedule.after(rng.random() * limit, self._stop, name, incarnation, down)
 
     def _stop(self, name: NodeId, incarnation: int, down: float) -> None:
@@ -96,7 +97,7 @@ class MemberFaults(Actor):
             and member.incarnation == incarnation
             and member.driver is not None
         ):
-            member.driver.step_down()
+            stopping.step_down(member.driver)
             cluster.crash(name, clean=True)
             cluster.restart_later(name, down)
 

@@ -7,6 +7,7 @@ from random import Random
 from msgspec.msgpack import encode
 
 from wraft.core import NodeId
+from wraft.core._driver import control
 from wraft.core._wire.messages import MembersChange
 from wraft.testing._simulation.actors.base import Actor
 from wraft.testing._simulation.actors.clients import Writers
@@ -71,7 +72,9 @@ class Keepers(Actor):
         cluster.record("set keepers", name, *keepers)
         request = "replace keepers" if member.driver.raft.configuration.keepers else "first keepers"
         done = partial(self._record_end, request)
-        member.driver.change_members(MembersChange(keepers=keepers), 0, CHANGE_TIMEOUT, done)
+        control.change_members(
+            member.driver, MembersChange(keepers=keepers), 0, CHANGE_TIMEOUT, done
+        )
 
     def _duel(self, rng: Random) -> None:
         cluster = self._cluster

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from wraft.core import NodeId
 from wraft.core._consensus.configuration import Configuration
+from wraft.core._driver import control, stopping
 from wraft.core._driver.driver import Driver
 from wraft.core._wire.messages import MembersChange
 from wraft.testing._simulation.actors.base import Actor
@@ -48,7 +49,9 @@ class Operators(Actor):
         expected = raft.configuration_index if rng.random() < 0.3 else 0
         cluster.record("change", raft.node_id, change)
         timeout = CHANGE_TIMEOUT
-        driver.change_members(change, expected, timeout, partial(self._record_end, "change"))
+        control.change_members(
+            driver, change, expected, timeout, partial(self._record_end, "change")
+        )
 
     def _random_change(self, configuration: Configuration, rng: Random) -> MembersChange:
         """Choose new voters; the old ones become learners, and sometimes one is removed."""
@@ -77,7 +80,7 @@ class Operators(Actor):
         to = rng.choice([None, *self._cluster.members])
         self._cluster.record("transfer", driver.raft.node_id, to)
         timeout = self._cluster.config.propose_timeout
-        driver.transfer_leadership(to, timeout, partial(self._record_end, "transfer"))
+        control.transfer_leadership(driver, to, timeout, partial(self._record_end, "transfer"))
 
 
 _DOWNGRADES = 0.2
@@ -170,7 +173,7 @@ class Edits(Actor):
         """Restart a member. With seconds of `grace`, stop like `wraft run`."""
         member = self._cluster.members[name]
         if grace and member.driver and member.running and not member.paused:
-            member.driver.step_down()
+            stopping.step_down(member.driver)
             member.take_snapshot()
         self._cluster.schedule.after(grace, self._stop, name, down)
 

@@ -17,6 +17,7 @@ from typing import Any, Final, cast
 
 from wraft.core import NodeId
 from wraft.core._commands import Outcome
+from wraft.core._driver import control, stopping
 from wraft.core._driver.driver import Driver
 from wraft.core._wire.messages import APPLIED
 from wraft.core.errors import RaftError, Refused
@@ -222,14 +223,14 @@ class Upgrades(Actor):
         def transfer() -> None:
             replies: list[object] = []
             if driver.error is None and driver.raft.leadership is not None:
-                driver.transfer_leadership(None, timeout, replies.append)
+                control.transfer_leadership(driver, None, timeout, replies.append)
                 wait(lambda: bool(replies), step_down, cluster.now + timeout)
             else:
                 step_down()
 
         def step_down() -> None:
-            driver.step_down()
-            driver.request_snapshot()
+            stopping.step_down(driver)
+            control.request_snapshot(driver)
             writes, outbox = driver.raft.pending_writes, driver.peers.outbox
             wait(lambda: outbox.durable_write >= writes.last_write, stop, cluster.now + timeout)
 
@@ -238,8 +239,12 @@ class Upgrades(Actor):
             cluster.crash(name, clean=True)
             cluster.schedule.after(down * self._events.active, cluster.start, name)
 
-        driver.close_term()
-        wait(lambda: driver.is_term_closed, transfer, cluster.now + driver.closing_timeout)
+        stopping.close_term(driver)
+        wait(
+            lambda: stopping.is_term_closed(driver),
+            transfer,
+            cluster.now + stopping.closing_timeout(driver),
+        )
 
     def _drivers(self) -> list[Driver]:
         members = self._cluster.members.values()
@@ -252,7 +257,7 @@ class Upgrades(Actor):
 
     def do_all_serve(self) -> bool:
         """Whether the marks confirm every member's state."""
-        return not any(driver.why_unconfirmed() for driver in self._drivers())
+        return not any(driver.trust.why_no_snapshot() for driver in self._drivers())
 
     def have_digests_matched(self) -> bool:
         """Whether a digest confirms every member's last command."""

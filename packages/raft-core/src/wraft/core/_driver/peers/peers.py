@@ -7,14 +7,14 @@ from typing import Final, NamedTuple
 from wraft.core._config import MAX_PENDING
 from wraft.core._consensus.effects import Input
 from wraft.core._consensus.state import RaftState
-from wraft.core._driver.datagrams import DatagramRouter, OnDatagram
-from wraft.core._driver.dropped_messages import DroppedMessages
-from wraft.core._driver.full_cluster import FullCluster
-from wraft.core._driver.health import StateHealth
-from wraft.core._driver.outbox import Outbox
-from wraft.core._driver.peer_headers import PeerHeaders
-from wraft.core._driver.state_transfer import StateTransfers
+from wraft.core._driver.peers.datagrams import DatagramRouter, OnDatagram
+from wraft.core._driver.peers.dropped_messages import DroppedMessages
+from wraft.core._driver.peers.full_cluster import FullCluster
+from wraft.core._driver.peers.outbox import Outbox
+from wraft.core._driver.peers.peer_headers import PeerHeaders
+from wraft.core._driver.peers.state_transfer import StateTransfers
 from wraft.core._driver.timer_queue import Timers
+from wraft.core._driver.trust import Trust
 from wraft.core._state_machine import StateMachine
 from wraft.core._types import NodeId
 
@@ -75,7 +75,7 @@ class Peers:
         self,
         raft: RaftState,
         machine: StateMachine,
-        health: StateHealth,
+        trust: Trust,
         *,
         send: Callable[[NodeId, bytes], bool],
         clock: Callable[[], float],
@@ -92,7 +92,7 @@ class Peers:
         self.full = FullCluster(raft, partial(self.headers.greet, is_full=True))
         transmit = self.outbox.transmit_direct
         self.datagrams = DatagramRouter(raft, self.dropped, transmit, on_datagram)
-        self.transfers = StateTransfers(raft, machine, health, transmit, clock)
+        self.transfers = StateTransfers(raft, machine, trust, transmit, clock)
         self._on_needed = on_needed
         self._needed: NeededPeers | None = None
         self._update_needed()

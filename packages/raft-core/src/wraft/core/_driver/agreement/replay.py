@@ -1,23 +1,21 @@
-"""What a member does if its state differs from the log's marks, or is in doubt.
+"""What a member does while its replay is in doubt, or differs from the log's marks.
 
-See `_state_machine.evidence`. Such a member serves nothing, takes no snapshot, and has no say in
-comparisons. It still applies entries, votes and leads, because the others may need it. It asks its
-peers in turn for a state that the marks confirm, and adopts it (`corruption`). If nobody has one,
-an operator must undo the upgrade, or accept the new state.
+It asks its peers in turn for a state that the marks confirm (`repair`), and reports an error unless
+the doubt ends soon. If nobody has one, an operator must undo the upgrade, or accept the new state.
 """
 
 import logging
-from collections.abc import Callable
 from math import inf
 from typing import Final
 
 from wraft.core._config import Advice
 from wraft.core._consensus.state import RaftState
-from wraft.core._driver.corruption import CorruptionCheck
-from wraft.core._driver.health import StateHealth
+from wraft.core._driver.agreement.repair import Repair
+from wraft.core._driver.requests.requests import Requests
 from wraft.core._driver.timer_queue import Timed
-from wraft.core._state_machine import StateMachine
+from wraft.core._driver.trust import Trust
 from wraft.core._types import Term
+from wraft.core.errors import OutcomeUnknown, StateFailed
 
 _log = logging.getLogger("wraft.core")
 
@@ -33,26 +31,15 @@ _FOLLOW_THE_LEADER: Final = (
 
 
 class ReplayCheck(Timed):
-    """Turns the evidence into this member's health, and looks for a state to adopt.
-
-    :param on_error: called with the reason when this member must stop serving
-    """
+    """Times a doubt, and looks for a state to adopt."""
 
     def __init__(
-        self,
-        raft: RaftState,
-        machine: StateMachine,
-        health: StateHealth,
-        corruption: CorruptionCheck,
-        *,
-        on_error: Callable[[str], None],
-        advice: Advice,
+        self, raft: RaftState, trust: Trust, repair: Repair, requests: Requests, advice: Advice
     ) -> None:
         self._raft = raft
-        self._machine = machine
-        self._health = health
-        self._corruption = corruption
-        self._on_error = on_error
+        self._trust = trust
+        self._repair = repair
+        self._requests = requests
         self._advice = advice
         self._since = inf
         """When the state became suspect."""
@@ -60,32 +47,19 @@ class ReplayCheck(Timed):
         self._attempts = 0
 
     def review(self, now: float) -> None:
-        """Update the health. Call this between entries, after a NOOP or a new state."""
-        raft, health, evidence = self._raft, self._health, self._machine.evidence
-        if evidence.suspect_since and self._corruption.accepts_replay():
-            evidence.accept()
-        if evidence.suspect_since:
+        """Call this after `Trust.review`."""
+        if self._trust.suspect_since:
             self._on_suspect(now)
         else:
             self._since = self.deadline = inf
             self._led_term = 0
-            if health.may_adopt:
-                health.heal()
-        health.vouches = (
-            raft.leadership is not None
-            and evidence.term == raft.term
-            and not (health.error or health.abstains or evidence.suspect_since)
-            and not health.awaits_storage
-            and not self._machine.programs.releases.is_draft
-        )
 
     def _on_suspect(self, now: float) -> None:
-        raft, health, evidence = self._raft, self._health, self._machine.evidence
+        raft, differs = self._raft, self._trust.difference is not None
         timeout = raft.config.election_timeout
         if self._since == inf:
             self._since = now
-            wait = timeout * (_VERDICT_TIMEOUTS if evidence.difference else 1)
-            self.wake_at(now + wait)
+            self.wake_at(now + timeout * (_VERDICT_TIMEOUTS if differs else 1))
         if raft.leadership is not None and self._led_term != raft.term:
             self._led_term = raft.term
             self.wake_by(now)  # All members wait for a leader's results.
@@ -93,18 +67,25 @@ class ReplayCheck(Timed):
         # A member that has just started needs a moment to connect.
         is_alone = not peers or (not peers & raft.connected and now >= self._since + timeout)
         is_overdue = now >= self._since + _DOUBT_TIMEOUTS * timeout
-        if (evidence.difference or is_alone or is_overdue) and not health.may_adopt:
-            health.may_adopt, health.abstains = True, False
-            if health.replay_error is None:
-                health.replay_error = self._explain()
-                _log.error("member %s: %s", raft.node_id, health.replay_error)
-            self._on_error(health.replay_error)
+        if differs or is_alone or is_overdue:
+            self._dispute()
+
+    def _dispute(self) -> None:
+        known = self._trust.health.replay_error
+        error = known or self._explain()
+        if not self._trust.on_disputed(error):
+            return
+        if known is None:
+            _log.error("member %s: %s", self._raft.node_id, error)
+        self._requests.reads.fail_all(lambda: StateFailed(error))
+        if self._raft.leadership is not None:  # Nobody else will report their results.
+            reason = f"this command may be applied later: {error}"
+            self._requests.proposals.fail_all(lambda: OutcomeUnknown(reason))
 
     def _explain(self) -> str:
-        evidence = self._machine.evidence
         accept = f"accept the new state with {self._advice.accept_replay}"
-        if evidence.difference is not None:
-            first, last = evidence.difference
+        if (difference := self._trust.difference) is not None:
+            first, last = difference
             return (
                 f"replaying entries {first} to {last} does not reproduce the state that was "
                 "acknowledged. Python, a dependency or the time zone has changed, a release was "
@@ -113,7 +94,7 @@ class ReplayCheck(Timed):
                 f"that change if there is none. {_FOLLOW_THE_LEADER}. Otherwise give up the writes "
                 f"that differ and {accept}"
             )
-        last = max(evidence.foreign_change, evidence.foreign_failure)
+        last = self._trust.last_foreign
         return (
             f"the commands up to entry {last} may have had another effect when they were "
             "acknowledged: their leader stopped before it recorded that effect, and Python, a "
@@ -129,4 +110,4 @@ class ReplayCheck(Timed):
         self.wake_at(now + raft.config.retry_interval / 4)
         if peers := sorted(raft.configuration.replicas & raft.connected):
             self._attempts += 1
-            self._corruption.fetch(peers, self._attempts)
+            self._repair.fetch(peers, self._attempts)

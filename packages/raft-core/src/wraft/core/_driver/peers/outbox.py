@@ -4,7 +4,7 @@ from collections import deque
 from collections.abc import Callable, Sequence
 
 from wraft.core._consensus.effects import Send, Unreachable
-from wraft.core._driver.dropped_messages import DroppedMessages
+from wraft.core._driver.peers.dropped_messages import DroppedMessages
 from wraft.core._types import NodeId, WriteId
 from wraft.core._wire.codec import EMPTY_HEADER, encode_message
 from wraft.core._wire.messages import AppendEntries, DriverMessage, InstallSnapshot
@@ -29,7 +29,7 @@ class Outbox:
         self.waiting_for_disk: deque[Send] = deque()
         """Messages that depend on a write that is not durable yet, in write order."""
         self.header = EMPTY_HEADER
-        """The header of all messages (`_driver.peer_headers`)."""
+        """The header of all messages (`_driver.peers.peer_headers`)."""
         self._send = send
         self._on_unreachable = on_unreachable
         self._dropped = dropped

@@ -5,8 +5,8 @@ from msgspec import DecodeError
 from wraft.core._checks import printable
 from wraft.core._consensus.log import Snapshot
 from wraft.core._consensus.membership.other_clusters import are_other_apps
-from wraft.core._driver.apply import install
-from wraft.core._driver.backup_encoding import WITH_LOG, Backup
+from wraft.core._driver.state.backup_encoding import WITH_LOG, Backup
+from wraft.core._driver.state.entries import install
 from wraft.core._journal.drafts import promote_snapshot
 from wraft.core._journal.saved_log import decode_saved_log
 from wraft.core._release import releases_of

@@ -9,7 +9,7 @@ from typing import Final
 from msgspec import Struct
 
 from wraft.core._consensus.raft import Raft
-from wraft.core._driver.keeper_limit import KeeperLimit
+from wraft.core._driver.state.keeper_limit import KeeperLimit
 from wraft.core._state_machine import Quota
 from wraft.core._types import format_bytes
 

@@ -1,4 +1,4 @@
-"""Transfers a copy of the state to a peer, for `Admin.fetch_state` or `_driver.corruption`.
+"""Transfers a copy of the state to a peer, for `Admin.fetch_state` or a repair.
 
 These messages bypass the algorithm, so no leader is needed. A copy reflects only applied entries,
 which are committed.
@@ -19,8 +19,8 @@ from msgspec.structs import replace
 from wraft.core._config import MAX_PROPOSAL_BYTES
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.state import RaftState
-from wraft.core._driver.health import StateHealth, is_unconfirmed
 from wraft.core._driver.timer_queue import Timed
+from wraft.core._driver.trust import Trust
 from wraft.core._state_machine import StateMachine
 from wraft.core._types import MAX_METADATA_BYTES, Index, NodeId
 from wraft.core._wire.messages import StateChunk, StateRequest
@@ -59,13 +59,13 @@ class StateTransfers(Timed):
         self,
         raft: RaftState,
         machine: StateMachine,
-        health: StateHealth,
+        trust: Trust,
         transmit: Callable[[NodeId, StateRequest | StateChunk], None],
         clock: Callable[[], float],
     ) -> None:
         self._raft = raft
         self._machine = machine
-        self._health = health
+        self._trust = trust
         self._transmit = transmit
         self._clock = clock
         self._sending: dict[NodeId, StateChunk] = {}
@@ -158,9 +158,7 @@ class StateTransfers(Timed):
     def _make_copy(self, request: StateRequest) -> StateChunk:
         index = self._raft.applied_index
         machine = self._machine
-        # After an error, the state may contain a partly applied entry.
-        is_sound = not (self._health.error or is_unconfirmed(self._raft, machine))
-        if index > request.newer_than and is_sound:
+        if index > request.newer_than and self._trust.may_copy():
             try:
                 data = machine.snapshot(with_evidence=True)
             except Exception:  # noqa: BLE001 - the user's code; the member must not stop for it

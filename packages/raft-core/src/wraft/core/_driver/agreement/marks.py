@@ -6,7 +6,7 @@ It appends one:
   wait for it;
 - with a digest if it succeeds a leader with another runtime, to confirm that one's commands;
 - as soon as commands pause, with a digest if the state is small, and otherwise once a second;
-- with the digest of each round of comparisons (`corruption`);
+- with the digest of each round of comparisons (`rounds`);
 - before it stops, with a digest.
 
 A leader that is deposed cannot mark its last commands. It stops only once a successor answers for
@@ -19,16 +19,11 @@ from typing import Final
 
 from wraft.core._consensus.effects import Closing, Declared, Input, Marked
 from wraft.core._consensus.state import RaftState
-from wraft.core._driver.health import StateHealth
+from wraft.core._driver.agreement.pacer import Pacer
 from wraft.core._driver.timer_queue import Timed
+from wraft.core._driver.trust import Trust
 from wraft.core._state_machine import Author, Mark, StateMachine, encode_mark
 from wraft.core._types import Index, Term
-from wraft.core._values import is_compared
-
-DIGEST_BYTES_PER_SECOND: Final = 50_000
-"""Large states are compared rarely: a 30 MB state every ten minutes."""
-DIGEST_TIME_FRACTION: Final = 0.005
-"""The maximum fraction of its time that the leader spends on one kind of digests."""
 
 _MIN_PAUSE: Final = 0.01
 _MAX_PAUSE: Final = 0.1
@@ -47,22 +42,19 @@ class Marks(Timed):
         self,
         raft: RaftState,
         machine: StateMachine,
-        health: StateHealth,
+        trust: Trust,
         clock: Callable[[], float],
         put: Callable[[Input], None],
     ) -> None:
-        self._raft = raft
-        self._machine = machine
-        self._health = health
-        self._clock = clock
-        self._put = put
-        state = machine.state
-        # Without a mirror, a stray change would become the state that everybody must reproduce.
-        is_protected = getattr(type(state), "mirror", True) is not False
-        is_enabled = raft.config.compare_interval < inf
-        self.has_digests = is_protected and is_enabled and is_compared(state)
         self.is_closing = False
         """Whether this member is stopping, and so closes any term that it still wins."""
+        self._raft = raft
+        self._machine = machine
+        self._trust = trust
+        self._health = trust.health
+        self._clock = clock
+        self._put = put
+        self._pacer = Pacer(raft, last=-inf, first_pause=_MIN_PAUSE)
         self._author: Author | None = None
         self._led_term: Term = 0
         """The latest term that this member has led as an author."""
@@ -71,16 +63,13 @@ class Marks(Timed):
         self._marked: Index = 0
         self._digested: Index = 0
         self._seen: Index = 0
-        """`Evidence.changed` when the timer was set."""
+        """`Trust.last_change` when the timer was set."""
         self._wait = _MIN_PAUSE
         self._mark_by = inf
-        self._digest_size = 0
-        self._digest_pause = 0.0
-        self._digested_at = -inf
         self._declare()
 
     def review(self, now: float) -> None:
-        """React to a new term, release or mark, or to a change in this member's health."""
+        """React to a new term, release or mark, or to a change in this member's standing."""
         is_new = self._declare()
         if (leadership := self._raft.leadership) is not None:
             if self._author is not None:
@@ -89,27 +78,21 @@ class Marks(Timed):
                 self._put(Closing())
         if not self._health.vouches:
             return
-        evidence = self._machine.evidence
+        trust = self._trust
         if is_new or self._term != self._raft.term:
             unapplied = self._marked if self._term == self._raft.term else 0
             self._term = self._raft.term
-            self._marked = max(unapplied, evidence.marked)
-            self._digested = 0 if is_new else evidence.digested
-            if is_new or evidence.changed > self._marked or evidence.author != self._author:
+            self._marked = max(unapplied, trust.marked)
+            self._digested = 0 if is_new else trust.digested
+            if is_new or trust.last_change > self._marked or not trust.is_named(self._author):
                 self._append(self._raft.applied_index)
-        elif evidence.undecided > self._marked:
+        elif trust.last_undecided > self._marked:
             self._append(self._raft.applied_index)
         self.on_applied(now)
 
     def _declare(self) -> bool:
         """Name the author of the next commands. Return whether it has changed."""
-        machine, health = self._machine, self._health
-        author: Author | None = Author(machine.programs.runtime, self.has_digests)
-        # A leader that cannot apply the log leads for members that can, and must not stall them.
-        if machine.programs.releases.is_draft or health.abstains or health.blocked:
-            author = None
-        elif health.replay_error or machine.evidence.suspect_since:
-            author = Author(None)
+        author = self._trust.own_author()
         if author == self._author:
             return False
         self._author = author
@@ -118,82 +101,77 @@ class Marks(Timed):
 
     def on_applied(self, now: float) -> None:
         """Mark new failures, and schedule a mark for other changes. Call this on a leader."""
-        evidence = self._machine.evidence
         leadership = self._raft.leadership
         if leadership is None or not self._health.vouches:
             return
         if leadership.is_closing and self._raft.applied_index == self._raft.log.last_index:
             self.mark_all()
-        elif evidence.failures and evidence.failures[-1][0] > self._marked:
+        elif self._trust.last_failure > self._marked:
             self._append(self._raft.applied_index)
         if self.deadline == inf and not self.is_complete:
-            self._seen = evidence.changed
+            self._seen = self._trust.last_change
             self.wake_at(now + self._wait)
 
     @property
     def is_complete(self) -> bool:
         """Whether this member has appended all the marks that it can."""
-        machine = self._machine
-        if not self._health.vouches or not machine.sessions.command_count:
+        if not self._health.vouches or not self._machine.sessions.command_count:
             return True
-        return machine.evidence.changed <= (self._digested if self.has_digests else self._marked)
+        trust = self._trust
+        return trust.last_change <= (self._digested if trust.has_digests else self._marked)
 
     @property
     def awaits_successor(self) -> bool:
         """Whether this former leader may have left commands that no later one answers for."""
-        raft, evidence = self._raft, self._machine.evidence
-        is_pending = evidence.author is not None and evidence.author.runtime is None
-        if not self._led_term or (evidence.term > self._led_term and not is_pending):
+        raft, trust = self._raft, self._trust
+        if not self._led_term or trust.has_successor(self._led_term):
             return False
-        confirmed = evidence.digested if self.has_digests else evidence.marked
-        return raft.applied_index < raft.log.last_index or evidence.changed > confirmed
+        confirmed = trust.digested if trust.has_digests else trust.marked
+        return raft.applied_index < raft.log.last_index or trust.last_change > confirmed
 
     def due(self, now: float) -> None:
         """Append a mark if commands have paused, or if the last one was long ago."""
-        raft, evidence = self._raft, self._machine.evidence
+        raft, changed = self._raft, self._trust.last_change
         self.deadline = inf
         if raft.leadership is None or self.is_complete:
             return
-        has_paused = evidence.changed == self._seen and raft.applied_index == raft.log.last_index
-        self._seen = evidence.changed
+        has_paused = changed == self._seen and raft.applied_index == raft.log.last_index
+        self._seen = changed
         if not has_paused or raft.leadership.transfer is not None:
             self._mark_by = min(self._mark_by, now + _MAX_DELAY)
-            if now >= self._mark_by and evidence.changed > self._marked:
+            if now >= self._mark_by and changed > self._marked:
                 self._append(raft.applied_index)
             self._wait = min(2 * self._wait, _MAX_PAUSE)
             self.wake_at(now + self._wait)
             return
         self._wait = _MIN_PAUSE
-        size = max(self._digest_size, 0 if raft.snapshot is None else len(raft.snapshot.data))
-        pause = max(size / DIGEST_BYTES_PER_SECOND, self._digest_pause)
-        is_small = self.has_digests and pause < raft.config.compare_interval
-        if is_small and now >= self._digested_at + pause:
+        pause = self._pacer.pause
+        is_small = self._trust.has_digests and pause < raft.config.compare_interval
+        if is_small and now >= self._pacer.last + pause:
             self.mark_all()
-        elif evidence.changed > self._marked:
+        elif changed > self._marked:
             self._append(raft.applied_index)
         elif is_small:
-            self.wake_at(min(self._digested_at + pause, now + _MAX_PAUSE))
+            self.wake_at(min(self._pacer.last + pause, now + _MAX_PAUSE))
 
     def mark_all(self) -> None:
         """Mark everything that this leader has applied, whatever the digest costs."""
         if self.is_complete:
             return
         index = self._raft.applied_index
-        if self.has_digests:
+        if self._trust.has_digests:
             started = self._clock()
-            self._digest_size = self._machine.note_digest(index)
-            self._digested_at = self._clock()
-            # At most double it, because a single slow digest may only have been interrupted.
-            pause = (self._digested_at - started) / DIGEST_TIME_FRACTION
-            self._digest_pause = min(pause, 2 * max(self._digest_pause, _MIN_PAUSE))
-        self._append(index, with_digest=self.has_digests)
+            size = self._machine.note_digest(index)
+            now = self._clock()
+            self._pacer.on_digest(size, now - started, now)
+        self._append(index, with_digest=self._trust.has_digests)
 
     def on_digest(self, index: Index, size: int) -> None:
         """Mark the digest of a round, which is that of the state after entry `index`."""
-        self._digest_size = size
+        self._pacer.size = size
         if index < self._digested:  # It comes from the background, and a later one was faster.
             return
-        if self.has_digests and self._term == self._raft.term and not self.is_complete:
+        if self._trust.has_digests and self._term == self._raft.term and not self.is_complete:
             self._append(index, with_digest=True)
 
     def _append(self, index: Index, *, with_digest: bool = False) -> None:
@@ -201,12 +179,8 @@ class Marks(Timed):
         # A successor must have the whole log to be elected. It marks the rest itself.
         if leadership is None or leadership.transfer is not None or self._author is None:
             return
-        evidence, digest = machine.evidence, b""
-        foreign = evidence.last_foreign_to(self._author, machine.programs.runtime)
-        is_first = evidence.author != self._author and self._marked <= evidence.marked
-        has_inherited = is_first and self.has_digests and evidence.changed > evidence.digested
-        if (has_inherited or foreign > self._marked) and not with_digest:
-            # Another runtime has computed its values, and a replay with this one may differ.
+        digest = b""
+        if not with_digest and self._trust.needs_digest(self._author, self._marked):
             machine.note_digest(index)
             with_digest = True
         if with_digest:
@@ -214,7 +188,7 @@ class Marks(Timed):
             if machine.noted_digest is not None and machine.noted_digest[0] == index:
                 digest = machine.noted_digest[1]
         after = min(self._marked, index)
-        failures = evidence.checksum(after, index)
+        failures = self._trust.checksum(after, index)
         self._put(Marked(encode_mark(Mark(self._author, after, index, failures, digest))))
         self._marked = max(self._marked, index)
         self._mark_by = inf

@@ -17,7 +17,7 @@ from math import inf
 from typing import Final, TypeAlias
 
 from wraft.core._consensus.state import RaftState
-from wraft.core._driver.dropped_messages import DroppedMessages
+from wraft.core._driver.peers.dropped_messages import DroppedMessages
 from wraft.core._driver.timer_queue import Timed
 from wraft.core._types import ALL_MEMBERS, LOCAL, NodeId
 from wraft.core._wire.messages import MAX_DATAGRAM_BYTES, Datagram, Datagrams

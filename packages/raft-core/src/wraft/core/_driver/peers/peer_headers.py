@@ -16,7 +16,7 @@ from wraft.core._consensus.membership.other_clusters import (
     why_incompatible,
 )
 from wraft.core._consensus.state import RaftState
-from wraft.core._driver.dropped_messages import DroppedMessages
+from wraft.core._driver.peers.dropped_messages import DroppedMessages
 from wraft.core._types import (
     NO_CLUSTER,
     Index,

@@ -8,13 +8,13 @@ from wraft.core._consensus.effects import Input
 from wraft.core._consensus.extensions.amnesia import known_recovering
 from wraft.core._consensus.membership.bootstrap import awaits_voters, old_copies, peers_in_cluster
 from wraft.core._consensus.raft import Raft
-from wraft.core._driver.durable_queue import DurableQueue
-from wraft.core._driver.full_cluster import FULL, FullCluster
-from wraft.core._driver.operations import Operations
-from wraft.core._driver.proposals import Proposals
-from wraft.core._driver.reads import PendingReads
-from wraft.core._driver.remote_clients import RemoteClients
-from wraft.core._driver.throttle import Throttle
+from wraft.core._driver.peers.full_cluster import FULL, FullCluster
+from wraft.core._driver.requests.durable_queue import DurableQueue
+from wraft.core._driver.requests.operations import Operations
+from wraft.core._driver.requests.proposals import Proposals
+from wraft.core._driver.requests.reads import PendingReads
+from wraft.core._driver.requests.remote_clients import RemoteClients
+from wraft.core._driver.requests.throttle import Throttle
 from wraft.core._driver.timer_queue import Timers
 from wraft.core._types import NodeId, Term
 from wraft.core._wire.messages import Answer

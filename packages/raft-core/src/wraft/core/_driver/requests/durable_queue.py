@@ -38,9 +38,10 @@ from wraft.core._commands import Outcome, command_failure, encode_failure
 from wraft.core._config import MAX_PENDING, Config
 from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.raft import Raft
-from wraft.core._driver.health import StateHealth, active_version
-from wraft.core._driver.proposals import max_batch_bytes, require_proposable
+from wraft.core._driver.health import active_version
+from wraft.core._driver.requests.proposals import max_batch_bytes, require_proposable
 from wraft.core._driver.timer_queue import Timed
+from wraft.core._driver.trust import Trust
 from wraft.core._state_machine import (
     COMMAND_OVERHEAD,
     SessionCommands,
@@ -138,7 +139,7 @@ class DurableQueue(Timed):
         self,
         storage: QueueStorage,
         machine: StateMachine,
-        health: StateHealth,
+        trust: Trust,
         config: Config,
         *,
         client: str,
@@ -155,7 +156,8 @@ class DurableQueue(Timed):
         self._storage = storage
         self._machine = machine
         self._own = machine.programs.own
-        self._health = health
+        self._trust = trust
+        self._health = trust.health
         self._config = config
         self._client = client
         self._sender = sender
@@ -380,16 +382,15 @@ class DurableQueue(Timed):
         self._end(self._find_applied())
 
     def _are_final(self, found: Sequence[tuple[QueuedCommand, Outcome]]) -> bool:
-        """Whether to trust outcomes from the sessions, or to wait for a mark (`results`)."""
-        evidence = self._machine.evidence
-        is_decided = evidence.are_successes_final(self._machine.programs.runtime)
-        are_final = not evidence.suspect_since
+        """Whether to report outcomes from the sessions, or to wait for a mark."""
+        trust = self._trust
+        are_final = True
         for item, outcome in found:
             has_succeeded = outcome.status == APPLIED
             if has_succeeded:
                 self._included.add(item.key)
-            is_marked = self._found_at.setdefault(item.key, evidence.changed) <= evidence.marked
-            are_final &= is_marked or (is_decided and (has_succeeded or not evidence.failures))
+            index = self._found_at.setdefault(item.key, trust.last_change)
+            are_final &= trust.may_repeat(index, has_succeeded=has_succeeded, needs_leader=False)
         return are_final
 
     def _find_applied(self) -> list[tuple[QueuedCommand, Outcome]]:

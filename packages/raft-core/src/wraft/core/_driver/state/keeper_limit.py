@@ -20,8 +20,8 @@ from msgspec.structs import replace
 
 from wraft.core._consensus.effects import Output
 from wraft.core._consensus.raft import Raft
-from wraft.core._driver.apply import apply_entry
 from wraft.core._driver.health import StateHealth
+from wraft.core._driver.state.entries import apply_entry
 from wraft.core._driver.timer_queue import Timed
 from wraft.core._journal.writer import Compaction
 from wraft.core._release import DROPPED

@@ -1,15 +1,4 @@
-"""Reports the results of commands to their proposers, once nothing can overrule them.
-
-Members with different libraries may disagree on what a command does, so only the leader that
-appended it decides (`_state_machine.evidence`):
-
-- That leader reports a success immediately, because the log means success unless it says otherwise.
-  If its runtime differs from its predecessor's, the log must first name it as the author.
-- Any other member reports a success once that leader has answered the same.
-- Everything else waits for a committed mark that agrees with this member.
-
-A read also waits while a command has failed here for which the leader may have reported success.
-"""
+"""Reports the results of commands and reads, and withholds them until `Trust` allows it."""
 
 from collections.abc import Callable, Sequence
 from typing import Final
@@ -18,14 +7,12 @@ from msgspec import Struct
 
 from wraft.core._commands import Outcome
 from wraft.core._consensus.effects import Applied, Input
-from wraft.core._consensus.state import RaftState
-from wraft.core._driver.health import StateHealth
-from wraft.core._driver.requests import Requests
+from wraft.core._driver.requests.requests import Requests
+from wraft.core._driver.trust import Trust
 from wraft.core._state_machine import StateMachine
-from wraft.core._types import Entry, Index, NodeId, RequestId, Term
+from wraft.core._types import Entry, Index, NodeId, RequestId
 from wraft.core._wire.messages import APPLIED, EXPIRED, Answer
 
-_NO_TERM: Final = -1
 _MAX_SUCCESSES: Final = 4096
 
 
@@ -46,25 +33,16 @@ class Results:
     """
 
     __slots__ = (
-        "_health", "_led_term", "_machine", "_put", "_raft", "_reads", "_remote", "_requests",
-        "_successes", "_withheld",
+        "_machine", "_put", "_reads", "_remote", "_requests", "_successes", "_trust", "_withheld",
     )  # fmt: skip
 
     def __init__(
-        self,
-        raft: RaftState,
-        machine: StateMachine,
-        health: StateHealth,
-        requests: Requests,
-        put: Callable[[Input], None],
+        self, machine: StateMachine, trust: Trust, requests: Requests, put: Callable[[Input], None]
     ) -> None:
-        self._raft = raft
         self._machine = machine
-        self._health = health
+        self._trust = trust
         self._requests = requests
         self._put = put
-        self._led_term: Term = _NO_TERM
-        """The term for whose commands this member decides."""
         self._withheld: list[_Withheld] = []
         self._reads: list[tuple[Index, Sequence[RequestId]]] = []
         """Confirmed reads, each with the entry that a mark must cover first."""
@@ -89,8 +67,8 @@ class Results:
         is_queued = not is_own and client in requests.queue.clients
         if not (is_own or is_queued or proposer or client in requests.clients.connected):
             return
-        evidence = self._machine.evidence
-        is_routine = entry.term == self._led_term and not (evidence.failures or self._withheld)
+        trust = self._trust
+        is_routine = entry.term == trust.decided_term and not (trust.last_failure or self._withheld)
         if not is_routine and not self._may_report(entry, first, outcomes):
             self._withheld.append(_Withheld(entry, client, first, outcomes, proposer))
             if is_queued:
@@ -104,27 +82,22 @@ class Results:
             requests.queue.on_applied(first, outcomes, entry.data)
         elif client in requests.clients.connected:
             requests.clients.on_applied(client, first, outcomes, entry.data, count)
-        elif proposer and not self._health.replay_error:  # Otherwise it computes the results.
+        elif proposer:
             origin, first = proposer
             for request, outcome in enumerate(outcomes, first):
                 if outcome.status != EXPIRED:
                     self._remote.append((origin, Answer(request, outcome.status, outcome.data)))
 
     def _may_report(self, entry: Entry, first: RequestId, outcomes: Sequence[Outcome]) -> bool:
-        evidence = self._machine.evidence
-        if evidence.suspect_since:
-            return False
-        is_settled = evidence.author is None or entry.index <= evidence.marked
-        if is_settled and not self._withheld:
-            return True
-        # Only a success may overtake: a proposer retries after EXPIRED unless it has a result.
         for request, outcome in enumerate(outcomes, first):
             is_decided = (
-                entry.term == self._led_term or self._successes.get(request) == outcome.data
+                self._successes.get(request) == outcome.data
+                or entry.term == self._trust.decided_term
             )
             if outcome.status != APPLIED or not is_decided:
-                return False
-        return True
+                # Only a success may overtake: a proposer without a result retries after EXPIRED.
+                return not self._withheld and self._trust.may_report(entry.index, is_decided=False)
+        return self._trust.may_report(entry.index, is_decided=True)
 
     def send(self) -> None:
         """Pass the results for other members to the algorithm."""
@@ -144,34 +117,26 @@ class Results:
 
     def on_reads(self, reads: Sequence[RequestId]) -> None:
         """Complete reads that the leader has confirmed, now or after the next mark."""
-        evidence = self._machine.evidence
-        if evidence.suspect_since or (evidence.failures and not self._health.vouches):
-            self._reads.append((evidence.changed, reads))
-        else:
+        if self._trust.may_answer_read():
             self._requests.reads.on_ready(reads)
+        else:
+            self._reads.append((self._trust.last_change, reads))
 
     def review(self) -> None:
-        """React to a new mark or term, or to a change in this member's health."""
-        evidence = self._machine.evidence
-        if not self._health.vouches:
-            self._led_term = _NO_TERM
-        elif self._led_term != self._raft.term and evidence.are_successes_final(
-            self._machine.programs.runtime
-        ):
-            self._led_term = self._raft.term
-        if evidence.difference is not None:
-            if self._withheld or self._reads:
-                self.on_state_replaced()
+        """React to a new mark or term, or to a change in this member's standing."""
+        if not (self._withheld or self._reads):
+            return
+        if self._trust.is_contradicted:
+            self.on_state_replaced()
             return
         if self._withheld:
             self._release()
-        if self._reads and not evidence.suspect_since:
-            reads, self._reads = self._reads, []
-            for index, requests in reads:
-                if index <= evidence.marked or not evidence.failures:
-                    self._requests.reads.on_ready(requests)
-                else:
-                    self._reads.append((index, requests))
+        reads, self._reads = self._reads, []
+        for changed, requests in reads:
+            if self._trust.may_answer_read(changed):
+                self._requests.reads.on_ready(requests)
+            else:
+                self._reads.append((changed, requests))
 
     def _release(self) -> None:
         withheld, self._withheld = self._withheld, []

@@ -17,8 +17,8 @@ from typing import Final
 from wraft.core._config import Config
 from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.raft import Raft
-from wraft.core._driver.clock_check import MAX_DRIFT, ClockCheck
-from wraft.core._driver.countdowns import MAX_EXPIRED, Countdowns
+from wraft.core._driver.clock.clock_check import MAX_DRIFT, ClockCheck
+from wraft.core._driver.clock.countdowns import MAX_EXPIRED, Countdowns
 from wraft.core._driver.health import StateHealth
 from wraft.core._driver.timer_queue import Timed
 from wraft.core._state_machine import TIMER_INTERVAL, StateMachine, encode_timer_entry

@@ -30,7 +30,7 @@ from wraft.core._config import MAX_PENDING
 from wraft.core._consensus.effects import Input, PeersChanged, Proposed, Received, Send
 from wraft.core._consensus.quorum import is_quorum
 from wraft.core._consensus.state import RaftState
-from wraft.core._driver.peers import Peers
+from wraft.core._driver.peers.peers import Peers
 from wraft.core._driver.timer_queue import Timed
 from wraft.core._state_machine import StateMachine
 from wraft.core._types import NodeId, Role, Time, is_keeper, timestamp_of

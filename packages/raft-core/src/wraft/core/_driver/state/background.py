@@ -86,9 +86,8 @@ class Background(Timed):
     def watch_state(self) -> Callable[[], bool]:
         """Return a test of whether only commands have changed the state since this call."""
         machine = self._machine
-        evidence, program = machine.evidence, machine.programs.active
-        # Restoring a snapshot replaces the evidence.
-        return lambda: machine.evidence is evidence and machine.programs.active is program
+        restores, program = machine.restores, machine.programs.active
+        return lambda: machine.restores == restores and machine.programs.active is program
 
     def start(self, job: Job) -> None:
         """Start a job on the current state, instead of any running one. Requires `is_suitable`."""

@@ -7,7 +7,7 @@ from msgspec.msgpack import encode
 
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.state import RaftState
-from wraft.core._driver.state_transfer import configuration_at
+from wraft.core._driver.peers.state_transfer import configuration_at
 from wraft.core._journal.saved_log import SavedLog, encode_saved_log, is_saved_log, unpack
 from wraft.core._state_machine import StateMachine
 from wraft.core._types import Index

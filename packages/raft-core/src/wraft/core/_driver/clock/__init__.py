@@ -1,0 +1,1 @@
+"""The log's time and its timers, and the comparison of wall clocks."""

@@ -1,0 +1,1 @@
+"""Logs what a member does, for its operator."""

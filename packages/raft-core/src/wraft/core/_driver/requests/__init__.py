@@ -1,0 +1,1 @@
+"""Tracks commands, reads and operations from the call to the answer."""
