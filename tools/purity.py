@@ -46,6 +46,7 @@ IMPURE = (
     "_release.authoring.renames",
     "_release.authoring.routes",
     "_release.authoring.steps",
+    "_local_state.confirmed",
     "_local_state.query_guard",
     "_release.read_only",
     "_local_state.checks",

@@ -4,7 +4,8 @@ from unittest.mock import patch
 
 import pytest
 
-from wraft.core._driver import apply, throttle
+from wraft.core._driver.requests import throttle
+from wraft.core._driver.state import apply
 from wraft.core._wire.messages import Answer
 from wraft.testing import PROFILES, simulate
 

@@ -13,8 +13,8 @@ from tests.unit.core.kept_cluster import RunningKeeper
 from tests.unit.core.wrong_clocks import DAY, HOUR, Alarms, Time
 from tests.waiting import eventually
 from wraft.core import Config, Node, RaftError, Role
-from wraft.core._driver.peers import peer_headers
 from wraft.core._driver.clock.clock_check import TOLERANCE
+from wraft.core._driver.peers import peer_headers
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.status import ClockStatus
 

@@ -5,6 +5,7 @@
 
 import logging
 from collections.abc import Callable
+from functools import partial
 from operator import call
 from typing import TYPE_CHECKING, Any, Final, Generic, Protocol, TypeVar, overload
 
@@ -17,6 +18,7 @@ from wraft.core._driver.requests.durable_queue import OwnerCheck, QueuedCommand
 from wraft.core._driver.state.background import BackgroundRunner
 from wraft.core._driver.state.entries import apply_to_copy
 from wraft.core._journal.startup import prepare_bootstrap
+from wraft.core._local_state.confirmed import ConfirmedState, confirmed_copy
 from wraft.core._local_state.replica import LocalReplica
 from wraft.core._state_machine import Contents, Timeline, Timer
 from wraft.core._types import CLOSED, MAX_METADATA_BYTES, MAX_NAME
@@ -142,22 +144,24 @@ class Host(Generic[S_co]):
         """Like `Node.read`, with a callback.
 
         `done` is called once, possibly before this returns, with either a `RaftError` or
-        `Node.state`, which is not copied. Exceptions from it are logged.
+        `Node.state`, which is not copied unless this member's libraries differ from its leader's.
+        Exceptions from it are logged.
 
         :raises Overloaded, Stopped: `done` is not called
         """
         driver = self._started()
 
-        def answer(error: RaftError | None) -> None:
+        def answer(replica: LocalReplica[S_co], error: RaftError | None) -> None:
             try:
-                result = self._replica.state if error is None else driver.requests.explain(error)
+                result = replica.state if error is None else driver.requests.explain(error)
             except StateFailed as failure:
                 result = failure
             _call_logged("submit_read", done, result)
 
         driver.read(
             driver.raft.config.propose_timeout if timeout is None else checked_timeout(timeout),
-            answer,
+            partial(answer, self._replica),
+            lambda copy: answer(self._replica.of_copy(copy.machine), None),
         )
 
     # --- the queue -----------------------------------------------------------------------------
@@ -280,6 +284,23 @@ class Host(Generic[S_co]):
         :param call_slow: calls the function that gets the state, if that may have to migrate it
         """
         return self._replica.query(query, call_slow)
+
+    @property
+    def may_show_state(self) -> bool:
+        """Whether a query may be answered from the current state, after `Admin.confirm_leader`.
+
+        Otherwise it has values that the leader, with other libraries or another Python, has yet to
+        confirm: use `confirmed_state`.
+        """
+        return self._started().trust.is_confirmed
+
+    async def confirmed_state(self, *, timeout: float | None = None) -> ConfirmedState | None:  # noqa: ASYNC109 - it ends in an error, not a cancellation
+        """Make a linearizable read, and return a copy of the state that the leader has confirmed.
+
+        Returns None if no copy was needed: check `may_show_state` again. Raises as `Node.read`.
+        """
+        copy = await confirmed_copy(self._started(), timeout)
+        return copy and partial(self._replica.of_copy, copy.machine)
 
     @property
     def query_guard(self) -> QueryGuard:

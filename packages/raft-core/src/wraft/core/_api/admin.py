@@ -5,6 +5,7 @@ from collections.abc import Awaitable, Callable, Collection, Mapping
 from contextlib import suppress
 from functools import partial
 from secrets import randbits, token_hex
+from typing import Any
 
 from wraft.core._checks import (
     check_flag,
@@ -23,6 +24,8 @@ from wraft.core._driver import control, stopping
 from wraft.core._driver.driver import Driver
 from wraft.core._driver.requests.operations import OperationDone
 from wraft.core._journal.startup import begin_with_snapshot
+from wraft.core._local_state.confirmed import confirmed_copy
+from wraft.core._local_state.replica import LocalReplica
 from wraft.core._state_machine import Contents, StateMachine
 from wraft.core._types import ANY_INDEX, CLOSED, Index, NodeId
 from wraft.core._wire.messages import LogSurvey, MembersChange, StateChunk
@@ -45,9 +48,11 @@ class Admin:
         started: Callable[[], Driver],
         running_loop: Callable[[], asyncio.AbstractEventLoop],
         read: Callable[..., Awaitable[object]],
+        replica: LocalReplica[Any],
     ) -> None:
         self._config = config
         self._read = read
+        self._replica = replica
         self._change_timeout = config.catch_up_timeout + config.propose_timeout
         self._started = started
         self._running_loop = running_loop
@@ -284,7 +289,11 @@ class Admin:
             raise StateFailed(reason)
 
     async def confirm_leader(self, *, timeout: float | None = None) -> None:  # noqa: ASYNC109 - it ends in an error, not a cancellation
-        """Wait until a leader has reached a majority. Raises as `Node.read` does."""
+        """Wait until a leader has reached a majority. Raises as `Node.read` does.
+
+        `Node.state` then has all acknowledged commands. Unlike a read, this does not wait until a
+        leader with other libraries has confirmed their effect.
+        """
         await self._read(None, timeout=timeout)
 
     async def backup(self, *, timeout: float | None = None) -> bytes:  # noqa: ASYNC109 - it ends in an error, not a cancellation
@@ -300,7 +309,10 @@ class Admin:
         Raises as `Node.read` does.
         """
         await self.confirm_leader(timeout=timeout)
-        return control.backup_of(self._started())
+        driver, copy = self._started(), None
+        while copy is None and not driver.trust.is_confirmed:
+            copy = await confirmed_copy(driver, timeout)
+        return control.backup_of(driver, copy)
 
     def export_json(self) -> bytes:
         """Return the fields of this member's state as JSON. It may be stale: see `Node.read`.
@@ -311,7 +323,8 @@ class Admin:
         :raises StateFailed: JSON cannot represent the state
         :raises Stopped: this node was never started
         """
-        return control.state_as_json(self._started())
+        self._started()
+        return self._replica.export_json()
 
     async def prepare_successor(
         self, storage: Storage, *, cluster: str, metadata: Mapping[str, bytes]

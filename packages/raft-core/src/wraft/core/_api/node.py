@@ -53,6 +53,7 @@ from wraft.core._driver.health import StateHealth
 from wraft.core._driver.peers.peers import NeededPeers
 from wraft.core._driver.requests.durable_queue import DurableQueue
 from wraft.core._driver.requests.proposals import Proposals
+from wraft.core._driver.requests.reads import StateCopy
 from wraft.core._driver.state.background import BackgroundRunner
 from wraft.core._driver.trust import Trust
 from wraft.core._driver.view import view_of
@@ -107,6 +108,7 @@ T = TypeVar("T")
 _log = logging.getLogger("wraft.core")
 
 _MAX_CLIENT_NAME: Final = 100
+_MIN_TIMEOUT: Final = 0.001
 _MESSAGE_OVERHEAD: Final = 16 * 1024
 """The bytes that a message may need in addition to its commands, entries or results."""
 
@@ -223,8 +225,6 @@ class Node(Generic[S_co]):
         check_type("keep_corrupt", keep_corrupt, Callable, "a function")
         self.config = _with_defaults(config or Config(), storage, transport)
         self.node_id = node_id
-        self.admin = Admin(self.config, self._started, self._running_loop, self.read)
-        """Administrative operations, such as membership changes and leadership transfer."""
         _check_max_payload(self.config, transport.max_payload)
         observers = Observers(
             on_failed=partial(_log_failure, set()), applying=environment.applying or [0, 0]
@@ -254,6 +254,8 @@ class Node(Generic[S_co]):
         self._replica = LocalReplica(
             state, self._machine, self._health, self._clock, self._notifications.on_state_replaced
         )
+        self.admin = Admin(self.config, self._started, self._running_loop, self.read, self._replica)
+        """Administrative operations, such as membership changes and leadership transfer."""
         self.host = Host(
             self._started, self._replica, environment.wall_clock, has_queue=queue is not None
         )
@@ -512,6 +514,8 @@ class Node(Generic[S_co]):
         The state reflects every command that was acknowledged before this call, and everything that
         earlier reads have seen. Any member can read, including learners. Nothing is written: the
         leader confirms its leadership with a round of heartbeats, which concurrent reads share.
+        If this member's libraries or Python differ from the leader's, the read also waits until the
+        leader has confirmed the state that it sees.
 
         :param query: a `@query`, or any function of `state`. It must be fast, and its
             exceptions propagate. You get a deep copy of its result, so select only what you need
@@ -527,31 +531,31 @@ class Node(Generic[S_co]):
         query = as_query(query)
         if not callable(query) and query is not None:
             raise InvalidConfig(f"query is {query!r:.200}, but must be a @query or a function")
+        seconds = self.config.propose_timeout if timeout is None else checked_timeout(timeout)
+        if isinstance(query, Query) and self._replica.query_guard.is_needed_for(
+            type(query).__name__
+        ):
+            return await self._read_guarded(query, seconds)
         results: list[Any] = []
         errors: list[Exception] = []
-        name = type(query).__name__
-        is_guarded = isinstance(query, Query) and self._replica.query_guard.is_needed_for(name)
 
-        def evaluate() -> object:
-            if query is None:  # `Admin.confirm_leader` needs no state, and so no migration.
-                return None
-            return copy_result(self._replica.query(query))
-
-        def done(error: RaftError | None) -> None:
+        def done(replica: LocalReplica[S_co], error: RaftError | None) -> None:
             if answered.done():
                 return  # It was cancelled.
             if error is not None:
                 errors.append(self._started().requests.explain(error))
-            elif not is_guarded:
+            elif query is not None:  # `Admin.confirm_leader` needs no state, and so no migration.
                 try:
-                    results.append(self._machine.codec.run(evaluate))
+                    results.append(self._machine.codec.run(_evaluate, replica, query))
                 except Exception as failure:  # noqa: BLE001 - the user's code
                     errors.append(failure)
             answered.set_result(None)
 
-        seconds = self.config.propose_timeout if timeout is None else checked_timeout(timeout)
-        deadline = self._clock() + seconds if is_guarded else 0.0
-        read = self._started().read(seconds, done)
+        def on_copy(copy: StateCopy) -> None:
+            done(self._replica.of_copy(copy.machine), None)
+
+        answer = partial(done, self._replica)
+        read = self._started().read(seconds, answer, None if query is None else on_copy)
         try:
             await answered
         except asyncio.CancelledError:
@@ -559,9 +563,21 @@ class Node(Generic[S_co]):
             raise
         if errors:
             raise errors[0]
-        if is_guarded:
-            work = partial(self._machine.codec.run, evaluate)
-            return await self._replica.query_guard.run(name, work, "", deadline - self._clock())
+        return results[0] if results else None
+
+    async def _read_guarded(self, query: Query[Any, Any], seconds: float) -> object:
+        """Run a query in its turn, by which time unconfirmed commands may have been applied."""
+        run, guard = partial(self._machine.codec.run, _evaluate), self._replica.query_guard
+        name, deadline = type(query).__name__, self._clock() + seconds
+
+        def work() -> list[object]:
+            return [run(self._replica, query)] if self.host.may_show_state else []
+
+        await self.admin.confirm_leader(timeout=seconds)
+        while not (results := await guard.run(name, work, "", deadline - self._clock())):
+            seconds = max(deadline - self._clock(), _MIN_TIMEOUT)
+            if state := await self.host.confirmed_state(timeout=seconds):
+                return run(state(is_private=True), query)
         return results[0]
 
     # --- state and status ----------------------------------------------------------------------
@@ -991,6 +1007,10 @@ class _SeededTimeouts(Random):
 
     def random(self) -> float:
         return self._timeouts.random()
+
+
+def _evaluate(replica: LocalReplica[Any], query: Callable[[Any], object]) -> object:
+    return copy_result(replica.query(query))
 
 
 def _holds(condition: Callable[[Status], object], status: Status) -> bool:

@@ -98,22 +98,24 @@ class ApplyStage:
     def review(self, now: float) -> None:
         """Act on what the marks say about the state. Call this once the state is up to date."""
         parts, health = self._parts, self._health
-        had_error, awaited_mark = health.replay_error, health.awaits_mark
+        had_error, before = health.replay_error, (health.awaits_mark, health.has_other_author)
         if parts.snapshots.error:  # An adopted state could wait forever.
             self._trust.on_stored()
         self._trust.review()
         parts.replay.review(now)
         if had_error and not health.replay_error:  # Another start would replay the same.
             parts.journal.compaction.is_requested = True
-        if health.replay_error is not had_error or health.awaits_mark is not awaited_mark:
+        after = health.awaits_mark, health.has_other_author
+        if health.replay_error is not had_error or after != before:
             self._pump.leave_routine()
         parts.results.review()
         parts.marks.review(now)
 
     def _ask_for_round(self) -> None:
-        if self._parts.snapshots.needs_round:
-            self._parts.snapshots.needs_round = False
-            self._parts.rounds.ask()
+        parts = self._parts
+        if parts.snapshots.needs_round or parts.unconfirmed_reads.waiting:
+            parts.snapshots.needs_round = False
+            parts.rounds.ask()
 
     def _on_blocked(self, error: str) -> None:
         """The state is frozen until the next start, or the leader's next snapshot."""

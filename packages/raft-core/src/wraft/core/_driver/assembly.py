@@ -27,6 +27,7 @@ from wraft.core._driver.requests.durable_queue import DurableQueue
 from wraft.core._driver.requests.proposals import Proposals
 from wraft.core._driver.requests.requests import Requests
 from wraft.core._driver.requests.results import Results
+from wraft.core._driver.requests.unconfirmed_reads import UnconfirmedReads
 from wraft.core._driver.state.apply import Applier
 from wraft.core._driver.state.background import Background, BackgroundRunner
 from wraft.core._driver.state.keeper_limit import KeeperLimit
@@ -126,7 +127,8 @@ class Parts:
         self.requests = Requests(
             raft, member.proposals, member.queue, ports.advice, self.peers.full
         )
-        self.results = Results(machine, trust, self.requests, put)
+        self.unconfirmed_reads = UnconfirmedReads(raft, machine, trust, self.requests.reads)
+        self.results = Results(machine, trust, self.requests, self.unconfirmed_reads, put)
         self._build_state(member, ports, pump)
         self._build_agreement(member, ports, pump)
         self.timers = self._timers()
@@ -197,13 +199,13 @@ class Parts:
             reads=self.requests.reads,
             transmit=self.peers.outbox.transmit_direct,
             clock=clock,
-            on_round=self.snapshots.on_round,
+            on_round=(self.snapshots.on_round, self.unconfirmed_reads.on_round),
         )
 
     def _timers(self) -> TimerQueue:
         timed = (
             *(self.wall_clocks, self.log_clock, self.rounds, self.local_checks, self.marks),
-            *(self.replay, self.keeper_limit),
+            *(self.replay, self.keeper_limit, self.unconfirmed_reads),
             # Last, so that no digest is recorded between a snapshot and its checkpoint.
             self.background,
         )

@@ -5,11 +5,11 @@ from msgspec.structs import replace
 from wraft.core._consensus.configuration import MAX_CONFIGURATION_BYTES, encoded_size
 from wraft.core._driver.driver import Driver
 from wraft.core._driver.requests.operations import OperationDone
+from wraft.core._driver.requests.reads import StateCopy
 from wraft.core._driver.state.backup_encoding import take_backup
 from wraft.core._driver.state.snapshots import Phase
 from wraft.core._driver.trust import NOT_CONFIRMED
 from wraft.core._types import MAX_METADATA_BYTES, Index, NodeId
-from wraft.core._values import export_json, to_json
 from wraft.core._wire.messages import MembersChange
 from wraft.core.errors import OperationRefused, StateFailed
 
@@ -104,21 +104,13 @@ def snapshot_of_state(driver: Driver) -> bytes:
         raise StateFailed(driver.machine.unstorable or str(error)) from error
 
 
-def backup_of(driver: Driver) -> bytes:
+def backup_of(driver: Driver, copy: StateCopy | None) -> bytes:
     """See `Admin.backup`. Call it between steps.
 
+    :param copy: the state to save instead of the current one
     :raises StateFailed: the state lacks entries, or its replay differed
     """
     if driver.health.error is not None:
         raise StateFailed(driver.health.error)
-    return take_backup(driver.raft, driver.machine)
-
-
-def state_as_json(driver: Driver) -> bytes:
-    """See `Admin.export_json`."""
-    state = driver.machine.programs.readable.state
-    try:
-        return export_json(state, to_json)
-    except Exception as error:  # The user's values.
-        name = type(state).__name__
-        raise StateFailed(f"a state of {name} cannot be converted to JSON: {error}") from error
+    index, machine = copy or (driver.raft.applied_index, driver.machine)
+    return take_backup(driver.raft, machine, index)

@@ -36,7 +36,7 @@ from wraft.core._consensus.extensions.amnesia import own_incarnation
 from wraft.core._driver.apply_stage import ApplyStage
 from wraft.core._driver.assembly import Member, Parts, Ports
 from wraft.core._driver.requests.proposals import AllDone, Done
-from wraft.core._driver.requests.reads import PendingRead, ReadDone
+from wraft.core._driver.requests.reads import OnCopy, PendingRead, ReadDone
 from wraft.core._state_machine import PROGRESS_COUNT
 from wraft.core._types import NodeId, RequestId, name_of
 from wraft.core.errors import (
@@ -167,11 +167,12 @@ class Driver:
         self.inbox.extend(self.requests.queue.take(self.clock(), self.raft))
         self.pump()
 
-    def read(self, timeout: float, done: ReadDone) -> PendingRead:
+    def read(self, timeout: float, done: ReadDone, on_copy: OnCopy | None = None) -> PendingRead:
         """Call `done(None)` once the state reflects everything acknowledged before this call.
 
-        `done` is called once, possibly before this returns.
+        `done` or `on_copy` is called once, possibly before this returns.
 
+        :param on_copy: required if `done` looks at the state
         :raises Overloaded: too many reads are pending; `done` is not called
         :raises StateFailed: the state cannot apply an entry, or is corrupt; `done` is not called
         :raises Stopped: the member has stopped; `done` is not called
@@ -181,7 +182,7 @@ class Driver:
         if reason := self.trust.why_no_reads():
             raise StateFailed(reason)
         now = self.clock()
-        read = self.requests.reads.add(done, now, timeout)
+        read = self.requests.reads.add(done, now, timeout, on_copy)
         if len(self.requests.reads) == 1:
             self.pump()
         else:

@@ -18,14 +18,19 @@ from enum import Enum, Flag, auto
 from math import inf
 from typing import Final, NamedTuple
 
+from msgspec import msgpack
+
+from wraft.core._commands import Outcome
 from wraft.core._consensus.state import RaftState
 from wraft.core._driver.health import Blocked, StateHealth
 from wraft.core._state_machine import Author, Evidence, StateMachine, decode_mark
 from wraft.core._types import NOOP, Entry, Index, Term
 from wraft.core._values import is_compared
+from wraft.core._wire.messages import APPLIED
 
 NOT_CONFIRMED: Final = "no leader has confirmed the effect of the latest commands yet: try again"
 _NO_TERM: Final = -1
+_NONE: Final = msgpack.encode(None)
 
 
 class Right(Flag):
@@ -144,6 +149,11 @@ class Claim(NamedTuple):
     restores: int
     changed: Index
     needs_digest: bool
+
+
+def has_value(outcome: Outcome) -> bool:
+    """Whether a command has succeeded, and has returned anything but None."""
+    return outcome.status == APPLIED and outcome.data != _NONE
 
 
 class Trust:
@@ -327,31 +337,60 @@ class Trust:
             return True
         return self.health.vouches if changed is None else changed <= evidence.marked
 
-    def may_report(self, index: Index, *, is_decided: bool) -> bool:
+    @property
+    def is_confirmed(self) -> bool:
+        """Whether a read may show the state as it is: its leader has had the same, or will mark it.
+
+        Otherwise it needs a `claim` that is confirmed exactly. A State without digests can have no
+        such confirmation, and is exempt.
+        """
+        if not (self.health.has_other_author or self._machine.evidence.foreign_change):
+            return True
+        evidence = self._noted()
+        author = evidence.author
+        if not (author.has_digests if author and author.runtime else self.has_digests):
+            return True
+        return evidence.undecided <= evidence.marked and not evidence.foreign_change
+
+    @property
+    def has_other_runtime(self) -> bool:
+        """Whether its leader's libraries or Python differ, so that its reads may have to wait."""
+        author = self._machine.evidence.author
+        if author is None or not author.has_digests or self._raft.leadership is not None:
+            return False
+        return author.runtime != self._machine.programs.runtime
+
+    def may_report(self, index: Index, *, is_decided: bool, has_values: bool = False) -> bool:
         """Whether this member may report the outcomes that it has computed for entry `index`.
 
         A failure is final once a mark has recorded it. The log means success unless it says
-        otherwise, so a success is final as soon as its leader has had the same.
+        otherwise, so a success is final as soon as its leader has had the same. A value that was
+        computed with other libraries than the leader's also needs a matching digest.
 
         :param is_decided: they are successes, and that leader has had them too
+        :param has_values: otherwise: one of them is a result other than None
         """
         evidence = self._machine.evidence
         if evidence.suspect_since or self.health.replay_error:
             return False
-        return is_decided or evidence.author is None or index <= evidence.marked
+        if is_decided or evidence.author is None:
+            return True
+        needs_digest = has_values and bool(self._noted().foreign_change)
+        return index <= (evidence.digested if needs_digest else evidence.marked)
 
-    def may_repeat(self, index: Index, *, has_succeeded: bool, needs_leader: bool) -> bool:
+    def may_repeat(self, index: Index, outcomes: Sequence[Outcome], *, needs_leader: bool) -> bool:
         """Like `may_report`, for outcomes from the sessions, of some entry up to `index`.
 
         With its leader's runtime, this member has had the same outcomes.
 
         :param needs_leader: do not rely on that, because the proposer can ask the leader
         """
-        evidence = self._machine.evidence
-        is_same = evidence.are_successes_final(self._machine.programs.runtime)
-        is_same &= self.health.vouches or not needs_leader
-        is_recorded = has_succeeded or not evidence.failures
-        return self.may_report(index, is_decided=is_same and is_recorded)
+        is_same = self.is_own_work and (self.health.vouches or not needs_leader)
+        has_succeeded = all(outcome.status == APPLIED for outcome in outcomes)
+        is_decided = is_same and (has_succeeded or not self.last_failure)
+        return self.may_report(
+            index, is_decided=is_decided, has_values=any(map(has_value, outcomes))
+        )
 
     # --- snapshots and copies ------------------------------------------------------------------
 
@@ -400,6 +439,11 @@ class Trust:
         """Whether that state leads to one that the leader has had."""
         evidence = self._machine.evidence
         return (evidence.digested if claim.needs_digest else evidence.marked) >= claim.changed
+
+    def confirms_exactly(self, claim: Claim, index: Index) -> bool:
+        """Whether the leader has had that very state, which was the one after entry `index`."""
+        is_later = claim.needs_digest and self.digested > index  # A difference may have vanished.
+        return self.confirms(claim) and not (is_later or self.is_void(claim))
 
     def runtime_changes(self, entries: Sequence[Entry]) -> list[int]:
         """Return the position of each mark with which this runtime ceases to be the leader's."""

@@ -48,7 +48,7 @@ def view_of(driver: Driver) -> MemberView:
         error_type=driver.error_type,
         committed=parts.audit.configuration,
         clock=parts.wall_clocks.status,
-        comparison=parts.findings.comparison(driver.health),
+        comparison=parts.findings.comparison(driver.trust),
         quota=parts.quota.usage(),
         is_turned_away=parts.peers.full.refused_by is not None,
         incompatible=dict(parts.peers.dropped.incompatible),

@@ -6,7 +6,7 @@ from contextlib import suppress
 from functools import cached_property
 from operator import call
 from threading import get_ident
-from typing import TYPE_CHECKING, Any, Final, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, Final, Generic, TypeVar, cast
 
 from msgspec import DecodeError, msgpack
 
@@ -15,7 +15,7 @@ from wraft.core._concurrency.threads import NodeThread
 from wraft.core._driver.health import StateHealth
 from wraft.core._protection import Mirror
 from wraft.core._state_machine import StateMachine
-from wraft.core._values import has_same_fields
+from wraft.core._values import export_json, has_same_fields, to_json
 from wraft.core.errors import Refused, StateFailed, UnsupportedVersion
 from wraft.core.interfaces import S_co
 
@@ -116,6 +116,26 @@ class LocalReplica(Generic[S_co]):
                 if has_same_fields(data, query.__command__.result_type):
                     return result
         return query(call_slow(lambda: self.state))
+
+    def export_json(self) -> bytes:
+        """See `Admin.export_json`."""
+        state = self._programs.readable.state
+        try:
+            return export_json(state, to_json)
+        except Exception as error:  # The user's values.
+            name = type(state).__name__
+            raise StateFailed(f"a state of {name} cannot be converted to JSON: {error}") from error
+
+    def of_copy(self, machine: StateMachine, *, is_private: bool = False) -> LocalReplica[S_co]:
+        """Return the same interface to a copy of the state, which has no mirror.
+
+        :param is_private: copy it again, because the caller may modify it
+        """
+        machine = machine.copy() if is_private else machine
+        state = cast("S_co", machine.state)
+        copy = LocalReplica(state, machine, StateHealth(), self._clock, lambda: None)
+        copy._thread_ident = self._thread_ident
+        return copy
 
     def migrate(self) -> None:
         """Migrate the data to the State's own release.

@@ -131,6 +131,7 @@ class Notifications:
             view.quota.alarm,
             view.comparison.corrupt_members,
             view.comparison.awaits_leader,
+            view.comparison.has_other_runtime,
             outdated_members(raft),
             lagging_members(raft),
             (raft.amnesia.recovering, len(raft.amnesia.recovering_members)),

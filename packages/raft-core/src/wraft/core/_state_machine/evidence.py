@@ -154,9 +154,7 @@ class Evidence(Struct, array_like=True):
             "foreign_change <= undecided": self.foreign_change <= self.undecided,
             "foreign_failure <= undecided": self.foreign_failure <= self.undecided,
             "undecided <= noted <= changed": self.undecided <= self.noted <= self.changed,
-            "marked < failures <= changed": all(
-                self.marked < at <= self.changed for at in failures
-            ),
+            "marked < failures <= changed": all(at in unmarked for at, _ in self.failures),
             "difference <= suspect_since": first <= last <= self.suspect_since,
         }
         for relation, holds in relations.items():

@@ -109,9 +109,9 @@ class Client(Generic[S_co]):
     a client can be imported without them.
 
     The client talks to one member at a time and learns the addresses of the others. It fails over
-    if its member stops, is silent for about 2 seconds, has no leader, cannot reach the leader, or
-    is lagging. While it writes a lot, it moves to the leader if it can reach it. Each command is
-    still applied only once.
+    if its member stops, is silent for about 2 seconds, has no leader, cannot reach the leader, is
+    lagging, or has other libraries than the leader. While it writes a lot, it moves to the leader
+    if it can reach it. Each command is still applied only once.
 
     The client sticks to the first cluster that it reaches, and follows that cluster through a
     forced recovery. If it reaches a member of any other cluster, it logs an error and disconnects.

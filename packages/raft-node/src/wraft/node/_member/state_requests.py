@@ -114,15 +114,18 @@ class GetState(Request[bytes], frozen=True):
         caller.check_read()
 
     async def run(self, member: AnyMember, caller: Caller) -> bytes:
+        node, copy = member.node, None
         if not self.local:  # A callback of `read` would run outside of the caller's `Budget`.
-            await member.node.admin.confirm_leader(timeout=self.timeout)
-        if caller.id and not _is_cheap_as_json(member.node.state):
+            await node.admin.confirm_leader(timeout=self.timeout)
+            while copy is None and not node.host.may_show_state:
+                copy = await node.host.confirmed_state(timeout=self.timeout)
+        if caller.id and not _is_cheap_as_json(copy().state if copy else node.state):
             raise NodeError(
                 f"a token gets only a state that is plain JSON of up to {_MAX_STATE_JSON >> 20} "
                 "MiB: use a @query, or run this on the member's machine with --data"
             )
         try:
-            return member.node.admin.export_json()
+            return copy().export_json() if copy else node.admin.export_json()
         except StateFailed as error:
             raise NodeError(str(error)) from error
 

@@ -60,6 +60,11 @@ class ForkRunner:
             try:
                 if (pid := os.fork()) == 0:
                     self._run(work, theirs, parent)
+                # A child that is stopped before it has closed its files would outlive this process
+                # and keep its locks and ports. The kernel continues a process group that has become
+                # orphaned, and the child then finds that its parent is gone.
+                with suppress(OSError):
+                    os.setpgid(pid, pid)
             except BaseException:
                 ours.close()
                 raise
@@ -70,8 +75,8 @@ class ForkRunner:
 
     def _run(self, work: Callable[[], bytes], output: socket.socket, parent: int) -> NoReturn:
         try:
-            _close_all_but(output.fileno())
             has_failed = self._prctl(_PR_SET_PDEATHSIG, ctypes.c_ulong(signal.SIGKILL))
+            _close_all_but(output.fileno())
             if not has_failed and os.getppid() == parent:
                 logging.disable()
                 with suppress(OSError):  # If memory runs out, the kernel should kill the child.

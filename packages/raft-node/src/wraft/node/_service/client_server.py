@@ -97,14 +97,14 @@ class ClientServer:
         """Only for its class: `Node.state` may have to migrate the data first."""
         self.served: set[ServedClient] = set()
         self._budgets: WeakValueDictionary[str, Budget] = WeakValueDictionary()
-        self._leader: str | None = None
+        self._leaders: tuple[str | None, ...] = ()
 
     def start(self, node: Node[Any], transports: Iterable[object]) -> None:
         """Serve the clients that connect to those of these transports that accept any."""
         self.node = node
         self.state = node.state
         self.queries = Queries(node)
-        self._leader = _leader_for_clients(node.status())
+        self._leaders = _leaders_for_clients(node.status())
         node.observe_status(self._on_status)
         gate = _Gate(node, self)
         for transport in transports:
@@ -127,10 +127,10 @@ class ClientServer:
         elif status.node_id in status.comparison.corrupt_members:
             for served in clients:  # Their watches follow this state.
                 served.close("this member's state differs from the cluster's")
-        elif (leader := _leader_for_clients(status)) != self._leader:
-            self._leader = leader
+        elif (leaders := _leaders_for_clients(status)) != self._leaders:
+            self._leaders = leaders
             for served in clients:
-                served.send(LeaderChanged(leader))
+                served.send_leader(status)
 
 
 class _Gate:
@@ -250,9 +250,14 @@ def _query_defaults(hello: Hello, codec: Codec) -> dict[str, dict[str, bytes]]:
     return found
 
 
-def _leader_for_clients(status: Status) -> str | None:
-    """A lagging member cannot answer queries, so it reports no leader to make its clients leave."""
-    return None if status.node_id in status.peers.lagging_members else status.leader
+def _leaders_for_clients(status: Status) -> tuple[str | None, str | None]:
+    """Return the leader to report to local and to remote clients. None makes a client leave.
+
+    A lagging member cannot answer queries. One with other libraries than its leader's answers them
+    slowly, but a local client has nowhere else to go.
+    """
+    leader = None if status.node_id in status.peers.lagging_members else status.leader
+    return leader, None if status.comparison.has_other_runtime else leader
 
 
 class _Read(msgspec.Struct, frozen=True):
@@ -326,6 +331,11 @@ class ServedClient:
         if not self._connection.send(encode(message)):
             self.close("this client reads too slowly")
 
+    def send_leader(self, status: Status) -> None:
+        """Name the leader, or none if the client should look for another member."""
+        local, remote = _leaders_for_clients(status)
+        self.send(LeaderChanged(remote if self.caller.id else local))
+
     def close(self, reason: str) -> None:
         self._connection.close(reason)
         self.on_closed()
@@ -378,7 +388,7 @@ class ServedClient:
                     self._node.host, session_name(self.caller.id, client), self
                 )
                 self.send(Welcome(port.proposed_at, port.release, *port.cluster, self.caller.id))
-                self.send(LeaderChanged(_leader_for_clients(status)))
+                self.send_leader(status)
             case Propose(request, batch) if self._port is not None:
                 if not self.caller.id or self._admit(self._port, request, batch):
                     self._port.propose(request, batch)

@@ -89,7 +89,7 @@ class Welcome(msgspec.Struct, frozen=True, array_like=True, tag=1):
 
 
 class LeaderChanged(msgspec.Struct, frozen=True, array_like=True, tag=2):
-    """The member's leader has changed. `leader` is None if it has none, or is lagging."""
+    """The member's leader has changed. `leader` is None if it has none, or is slow to answer."""
 
     leader: str | None
 

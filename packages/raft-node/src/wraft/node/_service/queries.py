@@ -7,14 +7,14 @@ from collections import Counter
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final, Protocol, TypeVar
 
 import msgspec
 
-from wraft.core import Overloaded, Query, QueryFailed, RaftError, TooLarge
+from wraft.core import NoLeader, Overloaded, Query, QueryFailed, RaftError, TooLarge
 from wraft.core.unstable import Codec, ValueChanged
 from wraft.node._errors import UnknownQuery
-from wraft.node._service.messages import Ask
+from wraft.node._service.messages import Ask, digest_of
 from wraft.node._service.result_size import encode_within, encode_within_limits
 from wraft.node._service.time_limit import TimeLimitExceeded, call_untimed, call_with_time_limit
 from wraft.node._service.watches import SMALL_RESULT_BYTES, Watched, Watches
@@ -33,6 +33,19 @@ _MAX_UNCOLLECTED_BYTES: Final = 64 * 2**20
 """Of one token's guarded results, which `Budget` counts only once their requests have resumed."""
 _RECHECK_FRACTION: Final = 0.1
 """Of the time limit, for `recheck`. A query that is stopped there runs again on its own."""
+
+
+class _Source(Protocol):
+    """What a query reads: `Node.host`, or a confirmed copy of the state."""
+
+    @property
+    def active_state(self) -> Any: ...
+
+    def query(self, query: Callable[[Any], T], call_slow: Callable[..., Any]) -> T: ...
+
+
+class _Unconfirmed(Exception):
+    """The current state must not be shown. See `Host.may_show_state`."""
 
 
 class Queries:
@@ -61,9 +74,7 @@ class Queries:
         await self._node.admin.confirm_leader(timeout=seconds)
         name = type(query).__name__
         work = partial(self._run, name, lambda: query, self.codec)
-        if self.is_guarded(name):
-            return await self._run_guarded(name, work, token, seconds)
-        return work()
+        return await self._run_confirmed(name, work, token, seconds)
 
     async def answer(self, ask: Ask, token: str = "", *, is_older: bool = False) -> bytes:
         """Return the encoded result of a client's query on the current state.
@@ -72,20 +83,33 @@ class Queries:
         :param is_older: the client has an earlier release than this member. Until the cluster
             switches, the active release answers it, as it does on members that are not updated
         """
-        if self.is_guarded(ask.method):
-            work = partial(self._answer, ask, is_older=is_older)
-            return await self._run_guarded(ask.method, work, token)
-        return self._answer(ask, is_older=is_older)
+        work = partial(self._answer, ask, is_older=is_older)
+        return await self._run_confirmed(ask.method, work, token)
 
-    def _answer(self, ask: Ask, *, is_older: bool) -> bytes:
-        codec = self._active_codec() if is_older else self.codec
+    async def _run_confirmed(
+        self, name: str, work: Callable[[_Source], bytes], token: str, seconds: float | None = None
+    ) -> bytes:
+        """Run a query on the current state, or else on a copy that the leader has confirmed."""
+        host, is_guarded = self._node.host, self.is_guarded(name)
+        while True:
+            try:
+                if is_guarded:
+                    return await self._run_guarded(name, partial(work, host), token, seconds)
+                return work(host)
+            except _Unconfirmed:
+                state = await host.confirmed_state(timeout=seconds)
+            if state is not None:
+                return work(state(is_private=is_guarded))
+
+    def _answer(self, ask: Ask, source: _Source, *, is_older: bool) -> bytes:
+        codec = self._active_codec(source) if is_older else self.codec
         if ask.method not in codec.queries:
             raise UnknownQuery(f"the member's program lacks the query {ask.method}")
         _check_size(ask.method, ask.query)
-        return self._run(ask.method, lambda: _decode(ask, codec), codec)
+        return self._run(ask.method, lambda: _decode(ask, codec), codec, source)
 
-    def _active_codec(self) -> Codec:
-        state = self._node.host.active_state
+    def _active_codec(self, source: _Source) -> Codec:
+        state = source.active_state
         if type(state) not in self._codecs:
             self._codecs[type(state)] = Codec(state)
         return self._codecs[type(state)]
@@ -113,11 +137,17 @@ class Queries:
         if not self._is_observing:
             self._is_observing = True
             self._node.observe_state(self._watches.on_state)
-        return await self._watches.wait(token, Watched(ask.method, ask.query, is_older), ask.seen)
+        watched = Watched(ask.method, ask.query, is_older)
+        while True:
+            with suppress(_Unconfirmed):
+                return await self._watches.wait(token, watched, ask.seen)
+            with suppress(NoLeader):  # A watch outlasts any outage.
+                if digest_of(data := await self.fetch(watched, token)) != ask.seen:
+                    return data
 
     def evaluate(self, watched: Watched) -> bytes:
         """See `Evaluator.evaluate`."""
-        return self._answer(_ask_for(watched), is_older=watched.is_older)
+        return self._answer(_ask_for(watched), self._node.host, is_older=watched.is_older)
 
     async def fetch(self, watched: Watched, token: str) -> bytes:
         """See `Evaluator.fetch`."""
@@ -150,11 +180,13 @@ class Queries:
                 call_with_time_limit(partial(compare, state, codec), limit)
         return unchanged
 
-    def _run(self, name: str, get_query: Callable[[], Query[Any, Any]], codec: Codec) -> bytes:
+    def _run(
+        self, name: str, get_query: Callable[[], Query[Any, Any]], codec: Codec, source: _Source
+    ) -> bytes:
         """Decode and run a query within the time limit."""
-        return self.limit(
-            name, lambda: self._evaluate(get_query(), codec, self._node.host.active_state)
-        )
+        if source is self._node.host and not self._node.host.may_show_state:
+            raise _Unconfirmed
+        return self.limit(name, lambda: self._evaluate(get_query(), codec, source))
 
     async def _run_guarded(
         self, name: str, work: Callable[[], bytes], token: str, seconds: float | None = None
@@ -175,13 +207,13 @@ class Queries:
         finally:
             self._uncollected -= Counter({token: size})
 
-    def _evaluate(self, query: Query[Any, Any], codec: Codec, active_state: object) -> bytes:
-        name = type(query).__name__
+    def _evaluate(self, query: Query[Any, Any], codec: Codec, source: _Source) -> bytes:
+        name, active_state = type(query).__name__, source.active_state
         try:
             if self._codecs.get(type(active_state)) is codec:
                 result = codec.run(query, active_state)
             else:  # The cluster has not switched to this member's release yet.
-                result = codec.run(self._node.host.query, query, call_untimed)
+                result = codec.run(source.query, query, call_untimed)
         except RaftError:
             raise  # such as `Refused`
         except (Exception, SystemExit, asyncio.CancelledError) as error:

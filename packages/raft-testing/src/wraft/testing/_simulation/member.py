@@ -19,6 +19,7 @@ from wraft.core._driver.driver import Driver
 from wraft.core._driver.health import StateHealth
 from wraft.core._driver.requests.durable_queue import DurableQueue
 from wraft.core._driver.requests.proposals import Proposals
+from wraft.core._driver.requests.reads import StateCopy
 from wraft.core._driver.trust import Trust
 from wraft.core._journal.records import restore
 from wraft.core._state_machine.observers import Observers
@@ -379,10 +380,22 @@ class SimulatedMember:
         self.driver.propose_queued()
 
     def read(self, done: Callable[[RaftError | None], None]) -> None:
-        """Ask for a linearizable read. The member must be running."""
+        """Ask for a linearizable read. `done` finds the result in `ledger`.
+
+        The member must be running.
+        """
+
+        def on_copy(copy: StateCopy) -> None:
+            machine, self._machine = self._machine, copy.machine
+            try:
+                self._hooks.record("read from a copy", self.node_id)
+                done(None)
+            finally:
+                self._machine = machine
+
         assert self.driver is not None
         try:
-            self.driver.read(self.config.propose_timeout, done)
+            self.driver.read(self.config.propose_timeout, done, on_copy)
         except StateFailed as error:
             done(error)
 

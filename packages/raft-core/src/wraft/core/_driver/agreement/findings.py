@@ -5,7 +5,7 @@ import logging
 from msgspec import Struct
 
 from wraft.core._consensus.state import RaftState
-from wraft.core._driver.health import StateHealth
+from wraft.core._driver.trust import Trust
 from wraft.core._state_machine import decode_mark
 from wraft.core._types import Index, NodeId
 from wraft.core._values import is_compared
@@ -53,6 +53,9 @@ class Comparison(Struct, frozen=True):
     awaits_leader: bool = False
     """Whether the state has commands that the leader may have refused, because its libraries or
     its Python differ. A mark usually decides within a second, and may set `replay_differs`."""
+    has_other_runtime: bool = False
+    """Whether this member's libraries or Python differ from the leader's. Its reads then wait for
+    the leader's digest, and its clients move to another member."""
 
 
 class CorruptState(Struct, frozen=True):
@@ -79,8 +82,9 @@ class Findings:
             self.error = f"{name} has its own snapshot(), so it needs a method compared()"
         self._raft = raft
 
-    def comparison(self, health: StateHealth) -> Comparison:
+    def comparison(self, trust: Trust) -> Comparison:
         """Return them for the status."""
+        health = trust.health
         return Comparison(
             self.agreed_index,
             self.corrupt_members,
@@ -89,6 +93,7 @@ class Findings:
             self.error,
             replay_differs=health.blocked is None and health.replay_error is not None,
             awaits_leader=health.awaits_mark,
+            has_other_runtime=trust.has_other_runtime,
         )
 
     def on_error(self, error: str) -> None:

@@ -8,6 +8,10 @@ BYTES_PER_SECOND: Final = 50_000
 """Large states are compared rarely: a 30 MB state every ten minutes."""
 TIME_FRACTION: Final = 0.005
 """The maximum fraction of its time that a member spends on one kind of digests."""
+_AWAITED_FRACTION: Final = 0.1
+"""The same, while reads or snapshots wait for them."""
+_MAX_SHORT_PAUSE: Final = 3.0
+"""Seconds. A read must not time out because one digest was slow."""
 
 
 class Pacer:
@@ -24,10 +28,13 @@ class Pacer:
         self._raft = raft
         self._first_pause = first_pause
         self._pause_for_time = 0.0
+        self.short_pause = 0.0
+        """Like `pause`, for a digest that a member is waiting for."""
 
     def on_digest(self, size: int, seconds: float, now: float) -> None:
         """Note a digest that has just ended."""
         self.size, self.last = size, now
+        self.short_pause = min(seconds / _AWAITED_FRACTION, _MAX_SHORT_PAUSE)
         # At most double it, because a single slow digest may only have been interrupted.
         limit = 2 * max(self._pause_for_time, self._first_pause)
         self._pause_for_time = min(seconds / TIME_FRACTION, limit)

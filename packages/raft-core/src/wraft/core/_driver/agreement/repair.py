@@ -136,7 +136,7 @@ class Repair:
                 return None
             if not trust.is_outvoted or mismatch is None:
                 mismatch = self._findings.on_mismatch((raft.node_id,), *entries)
-            self.keep(CorruptState(encode_backup(raft, machine.snapshot()), last, mismatch))
+            self.keep(CorruptState(encode_backup(raft, machine.snapshot(), last), last, mismatch))
         except Exception as error:  # noqa: BLE001 - the user's code
             return f"its state is not replaced, because no copy of it can be kept: {error}"
         try:

@@ -10,7 +10,7 @@ results, so if it marks its digest in the log (`marks`), no majority overrules i
 """
 
 import logging
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from functools import partial
 from math import inf
@@ -37,8 +37,6 @@ _log = logging.getLogger("wraft.core")
 
 _MAX_DOUBLINGS: Final = 5
 """Caps the backoff of `Config.compare_interval` between repeated rounds at about a minute."""
-_HASTE: Final = 20
-"""How much sooner a round may begin if a member's snapshot awaits it."""
 _ANY_ROUND: Final = 0
 """A reply to this round, which never exists, asks the leader for one."""
 
@@ -101,7 +99,7 @@ class Rounds(Timed):
     """One member's part in the rounds, as their leader and as a participant.
 
     :param transmit: sends a message immediately
-    :param on_round: called with a round's entry when the state has applied exactly that one
+    :param on_round: each is called with a round's entry when the state has applied exactly that one
     """
 
     def __init__(
@@ -118,7 +116,7 @@ class Rounds(Timed):
         reads: PendingReads,
         transmit: Callable[[NodeId, DigestMessage], None],
         clock: Callable[[], float],
-        on_round: Callable[[Index], None],
+        on_round: Sequence[Callable[[Index], None]],
     ) -> None:
         self.stop_at: Index = recorded.index
         """Unless this is 0, call `on_reached` when the state has applied exactly this entry."""
@@ -189,7 +187,7 @@ class Rounds(Timed):
             self.deadline = inf
             leading.current, leading.has_changed = None, False
         elif leading.current is None:
-            self.wake_at(pacer.last + pacer.pause / (_HASTE if leading.is_awaited else 1))
+            self.wake_at(pacer.last + (pacer.short_pause if leading.is_awaited else pacer.pause))
             if now >= self.deadline:
                 self._begin_round(now)
         elif leading.current.request is self._digests.running:
@@ -230,7 +228,7 @@ class Rounds(Timed):
         wait = self._interval * 2 ** min(leading.repetitions, _MAX_DOUBLINGS)
         leading.repetitions = 0 if is_settled else leading.repetitions + 1
         if leading.has_changed:
-            self.wake_at(self._clock() + self._interval)
+            self.wake_at(self._clock() + (0 if leading.is_awaited else self._interval))
         else:
             self.wake_at(inf if is_settled else self._clock() + wait)
 
@@ -259,7 +257,7 @@ class Rounds(Timed):
     # --- every member --------------------------------------------------------------------------
 
     def ask(self) -> None:
-        """Ask the leader to begin a round soon."""
+        """Ask the leader to begin a round soon, unless an earlier request may be on its way."""
         raft, now = self._raft, self._clock()
         if raft.leader is not None and now >= self._asked_at + raft.config.election_timeout:
             self._asked_at = now
@@ -297,7 +295,9 @@ class Rounds(Timed):
             return
         if self._is_absent():
             return
-        self._on_round(request.index)
+        self._asked_at = -inf
+        for notify in self._on_round:
+            notify(request.index)
         if self._trust.difference is not None:
             self._reply(request, None)
         elif not self._digests.start(request.index, request, partial(self._on_late, request)):

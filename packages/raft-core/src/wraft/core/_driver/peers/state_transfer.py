@@ -32,8 +32,9 @@ _MAX_CHUNK_BYTES: Final = MAX_PROPOSAL_BYTES - MAX_METADATA_BYTES
 
 
 def configuration_at(raft: RaftState, index: Index) -> Configuration:
-    """Return the configuration that was in effect after this entry."""
-    return next(configuration for at, configuration in reversed(raft.configurations) if at <= index)
+    """Return the configuration that was in effect after this entry, or else the snapshot's."""
+    earlier = (configuration for at, configuration in reversed(raft.configurations) if at <= index)
+    return next(earlier, raft.configurations[0][1])
 
 
 class _Fetch(Struct):

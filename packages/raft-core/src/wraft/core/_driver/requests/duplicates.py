@@ -4,7 +4,7 @@ from wraft.core._commands import Outcome
 from wraft.core._driver.trust import Trust
 from wraft.core._state_machine import StateMachine, decode_session_commands
 from wraft.core._types import RequestId
-from wraft.core._wire.messages import APPLIED, EXPIRED, Answer, Forward
+from wraft.core._wire.messages import EXPIRED, Answer, Forward
 from wraft.core.errors import UnsupportedVersion
 
 
@@ -19,10 +19,9 @@ def known_outcomes(data: bytes, machine: StateMachine, trust: Trust) -> list[Out
     batch = decode_session_commands(data)
     known = machine.sessions.find_outcomes(batch)
     outcomes = [outcome for outcome in known.values() if outcome.status != EXPIRED]
-    if len(outcomes) == len(batch.commands):
-        has_succeeded = all(outcome.status == APPLIED for outcome in outcomes)
-        if trust.may_repeat(trust.last_change, has_succeeded=has_succeeded, needs_leader=True):
-            return outcomes
+    is_applied = len(outcomes) == len(batch.commands)
+    if is_applied and trust.may_repeat(trust.last_change, outcomes, needs_leader=True):
+        return outcomes
     if machine.programs.release is None and not trust.health.missing_release:
         machine.programs.decode_batch(batch)
     return None

@@ -386,11 +386,10 @@ class DurableQueue(Timed):
         trust = self._trust
         are_final = True
         for item, outcome in found:
-            has_succeeded = outcome.status == APPLIED
-            if has_succeeded:
+            if outcome.status == APPLIED:
                 self._included.add(item.key)
             index = self._found_at.setdefault(item.key, trust.last_change)
-            are_final &= trust.may_repeat(index, has_succeeded=has_succeeded, needs_leader=False)
+            are_final &= trust.may_repeat(index, [outcome], needs_leader=False)
         return are_final
 
     def _find_applied(self) -> list[tuple[QueuedCommand, Outcome]]:

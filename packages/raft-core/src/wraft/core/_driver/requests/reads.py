@@ -7,17 +7,29 @@ have no side effects. The caller supplies the time; this module does no I/O.
 
 from collections.abc import Callable, Sequence
 from math import inf
-from typing import Final, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
 from msgspec import Struct
 
 from wraft.core._consensus.effects import ReadRequested
 from wraft.core._driver.timer_queue import Timed
-from wraft.core._types import NodeId, RequestId
+from wraft.core._state_machine import StateMachine
+from wraft.core._types import Index, NodeId, RequestId
 from wraft.core.errors import NoLeader, Overloaded, RaftError
 
 ReadDone: TypeAlias = Callable[[RaftError | None], None]
 """Called once: with None while the state is linearizable, or with an error."""
+
+
+class StateCopy(NamedTuple):
+    """A member's state after an entry, which the leader has confirmed (`unconfirmed_reads`)."""
+
+    last_index: Index
+    machine: StateMachine
+
+
+OnCopy: TypeAlias = Callable[[StateCopy], None]
+"""Called instead of `ReadDone` if a read must use this copy."""
 
 MAX_REQUESTS: Final = 8
 """How many requests can be in flight. Each costs a round of heartbeats."""
@@ -28,6 +40,9 @@ class PendingRead(Struct, eq=False):
 
     done: ReadDone
     expires: float
+    on_copy: OnCopy | None
+    """None if it does not look at the state."""
+    awaits_mark: bool = False
 
 
 class _Request(Struct):
@@ -65,14 +80,16 @@ class PendingReads(Timed):
     def __len__(self) -> int:
         return len(self._pending)
 
-    def add(self, done: ReadDone, now: float, timeout: float) -> PendingRead:
+    def add(
+        self, done: ReadDone, now: float, timeout: float, on_copy: OnCopy | None = None
+    ) -> PendingRead:
         """Add a read to the next request.
 
         :raises Overloaded: too many are pending; nothing was added
         """
         if len(self._pending) >= self._limit:
             raise Overloaded("reads", self._limit)
-        read = PendingRead(done, now + timeout)
+        read = PendingRead(done, now + timeout, on_copy)
         self._pending[read] = None
         self._waiting.append(read)
         self.wake_by(read.expires)
@@ -97,8 +114,19 @@ class PendingReads(Timed):
             if request is None:
                 continue  # It is from an earlier incarnation, or all its reads have ended.
             for read in request.reads:
-                self._end(read, None)
+                self.end(read, None)
         self._update_ready()
+
+    def take_unconfirmed(self, requests: Sequence[RequestId]) -> list[PendingRead]:
+        """Like `on_ready`, but return the reads that look at the state, which stay pending."""
+        reads = []
+        for request in filter(None, map(self._requests.get, requests)):
+            reads += [read for read in request.reads if read.on_copy and read in self._pending]
+            request.reads = [read for read in request.reads if not read.on_copy]
+        for read in reads:
+            read.awaits_mark = True
+        self.on_ready(requests)
+        return reads
 
     def retry_all(self) -> None:
         """Retry all requests, because there is a new leader."""
@@ -112,7 +140,13 @@ class PendingReads(Timed):
             return
         for read in [read for read in self._pending if read.expires <= now]:
             reason = "no leader confirmed its leadership in time: nothing was read"
-            self._end(read, NoLeader(reason, self.leader))
+            if read.awaits_mark:
+                reason = (
+                    "this member's libraries or Python differ from the leader's, which has not "
+                    "confirmed its state in time: nothing was read. Read at the leader, or finish "
+                    "the upgrade"
+                )
+            self.end(read, NoLeader(reason, self.leader))
         for request in self._requests.values():
             if request.retry_at <= now:
                 self._retry(request)
@@ -145,7 +179,23 @@ class PendingReads(Timed):
         self.is_ready = False
         self.deadline = inf
         for read in reads:
-            self._end(read, error())
+            self.end(read, error())
+
+    def is_pending(self, read: PendingRead) -> bool:
+        """Whether this read has neither ended nor been forgotten."""
+        return read in self._pending
+
+    def end(self, read: PendingRead, error: RaftError | None) -> None:
+        """Call `done`, if the read is pending."""
+        if read in self._pending:
+            del self._pending[read]
+            read.done(error)
+
+    def end_with_copy(self, read: PendingRead, copy: StateCopy) -> None:
+        """Call `on_copy`, if the read is pending."""
+        if read in self._pending and read.on_copy is not None:
+            del self._pending[read]
+            read.on_copy(copy)
 
     def _update_ready(self) -> None:
         if self._waiting and not self.is_ready:
@@ -157,8 +207,3 @@ class PendingReads(Timed):
         if request.retry_at < inf:
             request.retry_at = inf
             self._waiting.extend(read for read in request.reads if read in self._pending)
-
-    def _end(self, read: PendingRead, error: RaftError | None) -> None:
-        if read in self._pending:
-            del self._pending[read]
-            read.done(error)

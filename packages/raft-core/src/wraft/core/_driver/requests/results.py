@@ -8,7 +8,8 @@ from msgspec import Struct
 from wraft.core._commands import Outcome
 from wraft.core._consensus.effects import Applied, Input
 from wraft.core._driver.requests.requests import Requests
-from wraft.core._driver.trust import Trust
+from wraft.core._driver.requests.unconfirmed_reads import UnconfirmedReads
+from wraft.core._driver.trust import Trust, has_value
 from wraft.core._state_machine import StateMachine
 from wraft.core._types import Entry, Index, NodeId, RequestId
 from wraft.core._wire.messages import APPLIED, EXPIRED, Answer
@@ -33,15 +34,22 @@ class Results:
     """
 
     __slots__ = (
-        "_machine", "_put", "_reads", "_remote", "_requests", "_successes", "_trust", "_withheld",
+        "_machine", "_put", "_reads", "_remote", "_requests", "_successes", "_trust",
+        "_unconfirmed", "_withheld",
     )  # fmt: skip
 
     def __init__(
-        self, machine: StateMachine, trust: Trust, requests: Requests, put: Callable[[Input], None]
+        self,
+        machine: StateMachine,
+        trust: Trust,
+        requests: Requests,
+        unconfirmed: UnconfirmedReads,
+        put: Callable[[Input], None],
     ) -> None:
         self._machine = machine
         self._trust = trust
         self._requests = requests
+        self._unconfirmed = unconfirmed
         self._put = put
         self._withheld: list[_Withheld] = []
         self._reads: list[tuple[Index, Sequence[RequestId]]] = []
@@ -88,16 +96,21 @@ class Results:
                 if outcome.status != EXPIRED:
                     self._remote.append((origin, Answer(request, outcome.status, outcome.data)))
 
-    def _may_report(self, entry: Entry, first: RequestId, outcomes: Sequence[Outcome]) -> bool:
+    def _may_report(self, entry: Entry, first: RequestId, outcomes: list[Outcome]) -> bool:
+        """Ask `Trust`, after replacing each result with the leader's, if that has arrived."""
+        trust = self._trust
+        is_decided, has_values = True, False
         for request, outcome in enumerate(outcomes, first):
-            is_decided = (
-                self._successes.get(request) == outcome.data
-                or entry.term == self._trust.decided_term
-            )
-            if outcome.status != APPLIED or not is_decided:
-                # Only a success may overtake: a proposer without a result retries after EXPIRED.
-                return not self._withheld and self._trust.may_report(entry.index, is_decided=False)
-        return self._trust.may_report(entry.index, is_decided=True)
+            if outcome.status != APPLIED:
+                is_decided = False
+            elif (answered := self._successes.get(request)) is not None:
+                if answered != outcome.data:
+                    outcomes[request - first] = Outcome(APPLIED, answered)
+            elif entry.term != trust.decided_term:
+                is_decided, has_values = False, has_values or has_value(outcome)
+        if self._withheld and not is_decided:
+            return False  # Only a success may overtake: a proposer retries after EXPIRED.
+        return trust.may_report(entry.index, is_decided=is_decided, has_values=has_values)
 
     def send(self) -> None:
         """Pass the results for other members to the algorithm."""
@@ -118,12 +131,19 @@ class Results:
     def on_reads(self, reads: Sequence[RequestId]) -> None:
         """Complete reads that the leader has confirmed, now or after the next mark."""
         if self._trust.may_answer_read():
-            self._requests.reads.on_ready(reads)
+            self._answer_reads(reads)
         else:
             self._reads.append((self._trust.last_change, reads))
 
+    def _answer_reads(self, requests: Sequence[RequestId]) -> None:
+        if self._trust.is_confirmed:
+            self._requests.reads.on_ready(requests)
+        else:
+            self._unconfirmed.add(self._requests.reads.take_unconfirmed(requests))
+
     def review(self) -> None:
         """React to a new mark or term, or to a change in this member's standing."""
+        self._unconfirmed.review()
         if not (self._withheld or self._reads):
             return
         if self._trust.is_contradicted:
@@ -134,7 +154,7 @@ class Results:
         reads, self._reads = self._reads, []
         for changed, requests in reads:
             if self._trust.may_answer_read(changed):
-                self._requests.reads.on_ready(requests)
+                self._answer_reads(requests)
             else:
                 self._reads.append((changed, requests))
 

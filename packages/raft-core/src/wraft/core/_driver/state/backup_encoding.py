@@ -30,25 +30,25 @@ class Backup(Struct, frozen=True, array_like=True):
         return is_saved_log(self.data)
 
 
-def take_backup(raft: RaftState, machine: StateMachine) -> bytes:
-    """Return a backup with all applied entries, whatever the state holds."""
+def take_backup(raft: RaftState, machine: StateMachine, index: Index) -> bytes:
+    """Return a backup of a state that has applied this entry, whatever it holds."""
     try:
         snapshot = machine.snapshot()
     except Exception:  # noqa: BLE001 - the user's code or values; `machine.unstorable` reports it
-        return _encode_with_log(raft, machine)
-    return encode_backup(raft, snapshot)
+        return _encode_with_log(raft, machine, index)
+    return encode_backup(raft, snapshot, index)
 
 
-def encode_backup(raft: RaftState, snapshot: bytes) -> bytes:
-    """Return a backup from a snapshot of the state at the applied index."""
-    return encode(Backup(configuration_at(raft, raft.applied_index), snapshot))
+def encode_backup(raft: RaftState, snapshot: bytes, index: Index) -> bytes:
+    """Return a backup from a snapshot of the state after this entry."""
+    return encode(Backup(configuration_at(raft, index), snapshot))
 
 
-def _encode_with_log(raft: RaftState, machine: StateMachine) -> bytes:
+def _encode_with_log(raft: RaftState, machine: StateMachine, index: Index) -> bytes:
     stored = 0 if raft.snapshot is None else raft.snapshot.index
-    last = max(stored, raft.applied_index)  # A leader's snapshot is applied once it is durable.
+    last = max(stored, index)  # A leader's snapshot is applied once it is durable.
     saved = unpack(raft.snapshot, raft.log.slice(stored + 1, last + 1))
-    is_checked = machine.sessions.is_large_draft and last == raft.applied_index
+    is_checked = machine.sessions.is_large_draft and last == index
     digest = _digest_of(machine, last) if is_checked else None
     data = encode_saved_log(SavedLog(saved.snapshot, saved.entries, digest))
     return WITH_LOG + encode(Backup(configuration_at(raft, last), data))

@@ -1,13 +1,10 @@
 """Upgrades of a library that commands call, and the oracle "acknowledged, or loudly refused".
 
-- What a client was told, a value or a refusal, holds in every later read and in the final states.
-  A member that cannot guarantee it must report an error instead.
+- What a client was told, a value or a refusal, as a result or in a read, holds in every later read
+  and in the final states. A member that cannot guarantee it must report an error instead.
 - All members serve again, without an operator, once one of them is healthy. If none is, it suffices
   to put back the library of the last leader that served.
 - An unrelated upgrade never causes an error. Nor does a harmless one, if members only stop cleanly.
-
-The exception is a library that only computes other values: until the next digest, a member that has
-it reports its own values for the commands of a leader that does not, and vice versa.
 """
 
 from collections.abc import Callable, Mapping
@@ -49,8 +46,6 @@ class LibraryClients(Actor):
         self._last_key = FIRST_KEY
         self._told: dict[int, int | None] = {}
         """The value of each key, or None if it was refused."""
-        self._provisional: set[int] = set()
-        """The keys whose values fall under the exception."""
         self.after_next_result: list[Callable[[], None]] = []
 
     def start(self) -> None:
@@ -88,24 +83,13 @@ class LibraryClients(Actor):
     def _tell(self, name: NodeId, key: int, value: int | None) -> None:
         cluster = self._cluster
         cluster.record("key refused" if value is None else "key stored", key, value, "at", name)
-        if key in self._told:  # A queue reports it again after a crash.
+        if key in self._told:  # A read has seen it, or a queue reports it again after a crash.
             cluster.check(self._compare, name, {key: self._told[key]}, {key: value})
-        elif self._awaits_digest(name):
-            self._provisional.add(key)
         self._told.setdefault(key, value)
         while self.after_next_result:
             cluster.schedule.after(0.0, self.after_next_result.pop())
         if self._events.active and (reader := cluster.pick(self._events.rng(f"load {key}"))):
             cluster.schedule.after(0.0, self._load, reader)
-
-    def _awaits_digest(self, name: NodeId) -> bool:
-        """Whether a member knows that its values may differ from their leader's."""
-        driver = self._cluster.members[name].driver
-        if driver is None:
-            return False
-        evidence, own = driver.machine.evidence, driver.machine.programs.runtime
-        is_foreign = evidence.author is not None and evidence.author.runtime not in (None, own)
-        return not evidence.suspect_since and (is_foreign or bool(evidence.foreign_change))
 
     def _load(self, name: NodeId, _rng: Random | None = None) -> None:
         member = self._cluster.members[name]
@@ -117,7 +101,10 @@ class LibraryClients(Actor):
     ) -> None:
         self._cluster.record("keys read" if error is None else "keys not read", "at", name)
         if error is None:
-            self._cluster.check(self._compare, name, told, self._values(name))
+            values = self._values(name)
+            self._cluster.check(self._compare, name, told, values)
+            seen = {key: self._told.setdefault(key, value) for key, value in values.items()}
+            self._cluster.check(self._compare, name, seen, values)
 
     def _values(self, name: NodeId) -> Mapping[int, int]:
         return cast("LibraryLedger", self._cluster.members[name].ledger).values
@@ -126,14 +113,9 @@ class LibraryClients(Actor):
         self, name: NodeId, told: Mapping[int, int | None], values: Mapping[int, int | None]
     ) -> None:
         for key, expected in told.items():
-            value = values.get(key)
-            if value == expected:
-                continue
-            is_provisional = key in self._provisional or self._awaits_digest(name)
-            if value is None or expected is None or not is_provisional:
-                message = f"{name} has {value} for {key}, but its client was told {expected}"
+            if (value := values.get(key)) != expected:
+                message = f"{name} has {value} for {key}, but a client was told {expected}"
                 raise InvariantViolated(_INVARIANT, message)
-            self._cluster.counts["provisional values"] += 1
 
     def check(self) -> None:
         """Check the final states.
