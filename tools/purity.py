@@ -25,6 +25,7 @@ IMPURE = (
     "host",
     "_local_state.replica",
     "_api.admin",
+    "_api.reference_clock",
     "_api.viewer",
     "unstable",
     "_journal.drafts",

@@ -17,6 +17,7 @@ def test_a_write_stays_acknowledged_or_is_loudly_refused() -> None:
 def test_a_harmless_upgrade_with_clean_stops_locks_nobody_out() -> None:
     counts = total_counts(range(10), PROFILES["clean-upgrades"])
     require(counts, ["library: harmless", "library: original", "key refused", "keys read"])
+    require(counts, ["read from a copy"])
     assert not counts["replay differed"]
 
 

@@ -20,6 +20,22 @@ if TYPE_CHECKING:
 pytestmark = pytest.mark.nightly
 
 TOMORROW = "const { now } = Date; Date.now = () => now() + 24 * 3600 * 1000;"
+LATE_KEEPER = """{
+  const { send } = WebSocket.prototype;
+  WebSocket.prototype.send = function (data) {
+    const wait = Math.max(0, (window.firstSend ??= performance.now()) + 4000 - performance.now());
+    const copy = data.slice(0);
+    window.sending = (window.sending ?? Promise.resolve())
+      .then(() => new Promise((done) => setTimeout(done, wait && 1500)))
+      .then(() => this.readyState === 1 && send.call(this, copy));
+  };
+}"""
+"""The first change is made before the keeper votes."""
+NO_SITE_CLOCK = """{
+  const real = fetch;
+  window.fetch = (url, options) =>
+    options?.method === "HEAD" ? Promise.reject(new TypeError()) : real(url, options);
+}"""
 NOTE_EARLY_FIELDS = """
 delete Element.prototype.setHTML;  // so that the empty view is shown instead of the last one
 new MutationObserver(() => {
@@ -67,6 +83,33 @@ def test_a_wrong_clock_is_reported_on_that_device(make_world: MakeWorld) -> None
     expect(bob.by_id("wrong-clock")).to_contain_text("ahead of the server's")
     expect(bob.by_id("wrong-clock")).to_be_in_viewport(ratio=1)
     bob.picture("clock")
+
+
+def test_a_wrong_clock_does_not_move_the_time_of_a_new_list(make_world: MakeWorld) -> None:
+    world = make_world()
+    ann, bob, *_ = world.phones
+    world.open(ann, TOMORROW + LATE_KEEPER).add("Milk")
+    expect(ann.by_id("wrong-clock")).to_contain_text("ahead of the server's")
+    expect(ann.by_id("saving")).to_contain_text("You can close this page.")
+    ann.close()
+    world.open(bob).add("Tea")
+    expect(bob.by_id("saving")).to_contain_text("You can close this page.")
+    expect(bob.by_id("wrong-time")).to_be_hidden()
+
+
+def test_an_owner_sets_back_a_time_that_nothing_could_check(make_world: MakeWorld) -> None:
+    world = make_world()
+    ann, bob, *_ = world.phones
+    world.open(ann, TOMORROW + LATE_KEEPER + NO_SITE_CLOCK).add("Milk")
+    expect(ann.by_id("saving")).to_contain_text("You can close this page.")
+    ann.close()
+    expect(world.open(bob).by_id("wrong-time")).to_contain_text("An owner can set it back.")
+    expect(world.open(ann).by_id("wrong-time")).to_contain_text("24 hours ahead")
+    ann.by_id("set-time-back").click()
+    ann.picture("set-time-back")
+    ann.by_id("confirm").click()
+    for window in ann, bob:
+        expect(window.by_id("wrong-time")).to_be_hidden()
 
 
 def test_only_an_owner_sees_the_owners_view_while_the_page_loads(

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from tests.unit.core.kept_cluster import RunningKeeper
 from tests.unit.core.wrong_clocks import DAY, HOUR, Alarms, Time
 from tests.waiting import eventually
-from wraft.core import Config, Node, RaftError, Role
+from wraft.core import Config, Node, OperationRefused, RaftError, Role
 from wraft.core._driver.clock.clock_check import TOLERANCE
 from wraft.core._driver.peers import peer_headers
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -27,6 +27,7 @@ class Cluster:
         self.nodes: dict[str, Node[Alarms]] = {}
         self.keepers: list[RunningKeeper] = []
         self.config = Config(propose_timeout=30)
+        self.reference_clock = None
         self._network = MemoryNetwork()
         self._storages: dict[str, MemoryStorage] = {}
 
@@ -39,7 +40,9 @@ class Cluster:
             transport=self._network.transport(),
             config=self.config,
             bootstrap=is_first,
-            environment=self.time.environment(self.errors, name, rng=Random(name)),
+            environment=self.time.environment(
+                self.errors, name, rng=Random(name), reference_clock=self.reference_clock
+            ),
         )
         await node.start()
         return node
@@ -205,6 +208,168 @@ async def test_peers_that_send_no_time_delay_nothing(cluster, members, keepers, 
     leader = await cluster.begin(members, keepers)
     cluster.time.sleep(DAY)
     assert await cluster.error_of_command(leader) == about(0)
+
+
+# --- the first timestamp --------------------------------------------------------------------------
+
+
+def add_site(cluster, *, delay=0.2, error=0.0):
+    """Give the members a reference clock, and return when it was asked."""
+    asked = []
+
+    async def read():
+        asked.append(cluster.time())
+        await asyncio.sleep(delay)
+        if error is None:
+            raise OSError("offline")
+        return cluster.time() + error
+
+    cluster.reference_clock = read
+    return asked
+
+
+async def test_the_first_command_of_a_member_that_is_alone_has_the_sites_time(cluster):
+    add_site(cluster)
+    cluster.errors["a"] = DAY
+    alone = await cluster.open("a")
+    assert await cluster.error_of_command(alone) == about(0)
+    await eventually(lambda: alone.status().clock.ahead_by == about(DAY))
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+async def test_the_site_also_notices_a_later_jump(cluster, restarts):
+    add_site(cluster)
+    alone = await cluster.begin("a")
+    cluster.errors["a"] = DAY
+    if restarts:
+        await cluster.close("a")
+        alone = await cluster.open("a")
+    assert await cluster.error_of_command(alone) == about(0)
+    assert not alone.state.rung
+
+
+@pytest.mark.parametrize("site", [{"delay": DAY}, {"error": None}, {"error": DAY}, {"error": nan}])
+async def test_a_site_that_fails_or_is_ahead_neither_blocks_nor_moves_the_time(cluster, site):
+    asked = add_site(cluster, **site)
+    alone, started = await cluster.open("a"), cluster.time()
+    assert await cluster.error_of_command(alone) == about(0)
+    assert cluster.time() - started < 4  # virtual seconds
+    await asyncio.sleep(300)
+    assert len(asked) < 10
+
+
+async def test_the_site_is_rarely_asked_and_never_beside_keepers(cluster):
+    asked = add_site(cluster)
+    await cluster.begin("a", keepers=1)
+    await cluster.close("a")
+    await cluster.open("a")
+    await asyncio.sleep(100)
+    assert len(asked) == 1
+
+
+# --- setting the time back ------------------------------------------------------------------------
+
+
+async def begin_a_day_ahead(cluster, others="bc"):
+    """Return "a", whose clock was ahead at the first command and has been corrected since."""
+    cluster.errors["a"] = DAY
+    first = await cluster.open("a")
+    await first.propose(Alarms.set(HOUR))
+    del cluster.errors["a"]
+    for name in others:
+        await cluster.open(name)
+    await asyncio.sleep(10)
+    return first
+
+
+@pytest.mark.parametrize("others, asker", [("", "a"), ("b", "b"), ("bc", "a"), ("bc", "c")])
+async def test_only_an_operator_sets_the_time_back(cluster, others, asker, caplog):
+    caplog.set_level("INFO", "wraft.audit")
+    first = await begin_a_day_ahead(cluster, others)
+    due = list(first.state.due)
+    assert await cluster.error_of_command(first) == about(DAY)
+    assert [node.status().clock.log_ahead_by for node in cluster.nodes.values()] == [about(DAY)] * (
+        1 + len(others)
+    )
+    assert await cluster.nodes[asker].admin.set_time_back(by="ann") == about(DAY)
+    assert f"by 'ann' through {asker}: set the time back by 86" in caplog.text
+    for node in cluster.nodes.values():
+        assert await cluster.error_of_command(node) == about(0)
+        assert node.now() - cluster.time() == about(0)
+        assert node.status().clock == ClockStatus()
+    assert (first.state.due[:1], first.state.rung) == (due, [])
+    with pytest.raises(OperationRefused, match="not ahead"):
+        await first.admin.set_time_back()
+
+
+async def test_the_time_stays_back_after_idling_and_restarts(cluster):
+    first = await begin_a_day_ahead(cluster, "")
+    await asyncio.sleep(HOUR / 2)
+    await first.admin.set_time_back()
+    for name in "bc":
+        await cluster.open(name)
+    await asyncio.sleep(10)
+    await cluster.close("a")
+    assert await cluster.error_of_command(cluster.nodes["b"]) == about(0)
+    assert await cluster.error_of_command(await cluster.open("a")) == about(0)
+
+
+@pytest.mark.parametrize("seed", range(12))
+async def test_concurrent_commands_and_a_new_leader_do_not_undo_it(cluster, seed):
+    rng = Random(seed)
+    first = await begin_a_day_ahead(cluster)
+    asker, errors = cluster.nodes["c"], []
+
+    async def write(node):
+        while True:
+            errors.append(await cluster.error_of_command(node))
+            await asyncio.sleep(rng.uniform(0, 0.002))
+
+    writers = [asyncio.create_task(write(cluster.nodes[name])) for name in "bbcc"]
+    setting = asyncio.create_task(asker.admin.set_time_back())
+    for _ in range(seed):
+        await asyncio.sleep(0)
+    if seed % 2:
+        first.host.halt(RaftError("it has crashed"))
+    await setting
+    before = len(errors)
+    await eventually(lambda: len(errors) > before + 20)
+    for writer in writers:
+        writer.cancel()
+    assert errors[-4:] == [about(0)] * 4
+    assert await cluster.error_of_command(asker) == about(0)
+
+
+async def test_one_clock_that_is_behind_does_not_set_the_time_back(cluster):
+    leader = await cluster.begin("abc")
+    cluster.errors["a"] = -DAY
+    await asyncio.sleep(10)
+    with pytest.raises(OperationRefused, match="not ahead"):
+        await leader.admin.set_time_back()
+
+
+async def test_two_clocks_that_disagree_do_not_set_it_back(cluster):
+    first = await begin_a_day_ahead(cluster, "b")
+    cluster.errors["b"] = -300 * DAY
+    await asyncio.sleep(10)
+    with pytest.raises(OperationRefused, match="correct them first"):
+        await first.admin.set_time_back()
+    assert await cluster.error_of_command(first) == about(DAY)
+
+
+async def test_it_waits_until_all_members_understand_it(cluster, monkeypatch):
+    with monkeypatch.context() as earlier:
+        earlier.setattr(peer_headers, "OWN_VERSION", 0)
+        first = await begin_a_day_ahead(cluster)
+    assert first.status().peers.older_members == ("b", "c")
+    for name, remaining in ("b", "b, c"), ("c", "c"):
+        with pytest.raises(OperationRefused, match=f"upgrade, start or remove {remaining}$"):
+            await first.admin.set_time_back()
+        await cluster.close(name)
+        await cluster.open(name)
+        await asyncio.sleep(5)
+    assert first.status().peers.older_members == ()
+    assert await first.admin.set_time_back() == about(DAY)
 
 
 @pytest.mark.slow

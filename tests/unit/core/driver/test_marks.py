@@ -101,6 +101,55 @@ def test_reads_at_a_follower_succeed_while_commands_keep_being_refused(script):
     assert replies == [None] * 40
 
 
+def keep_writing(script, key, seconds):
+    """Store keys that are like this one, without a pause. Return the follower's reads meanwhile."""
+    reads, follower = [], script.follower
+
+    def read():
+        follower.read(lambda error: reads.append(error or dict(follower.ledger.values)))
+
+    for number in range(int(seconds / 0.004)):
+        at = script.cluster.now + number * 0.004
+        script.cluster.schedule.at(at, script.leader.submit, key + 6 * number, lambda _: None)
+        if number % 10 == 0:
+            script.cluster.schedule.at(at, read)
+    script.run(seconds)
+    return reads
+
+
+@pytest.mark.parametrize(
+    "library, key", [("other values", DISPUTED), ("laxer", REFUSED), ("laxer Python", REFUSED)]
+)
+def test_a_busy_follower_shows_nothing_that_its_leader_never_had(script, library, key):
+    script.restart(LIBRARIES[library], script.follower)
+    reads = keep_writing(script, key, 2.0)
+    assert len(reads) > 30
+    right = script.leader.ledger.values.items()
+    assert all(isinstance(read, StateFailed) or read.items() <= right for read in reads)
+
+
+def test_a_harmless_upgrade_locks_no_reader_out_under_load(script):
+    script.restart(LIBRARIES["harmless"], script.follower)
+    reads = keep_writing(script, ACCEPTED, 2.0)
+    assert len(reads) > 45
+    assert list(map(len, reads)) == sorted(map(len, reads))
+    assert script.cluster.counts["read from a copy"] > 40
+
+
+def test_equal_libraries_need_no_copy(script):
+    assert len(keep_writing(script, ACCEPTED, 1.0)) >= 24
+    assert not script.cluster.counts["read from a copy"]
+
+
+def test_a_queue_reports_the_leaders_value(script):
+    results = []
+    script.follower.on_queue_result = lambda _key, result: results.append(result)
+    script.restart(LIBRARIES["other values"], script.follower)
+    script.follower.enqueue(DISPUTED)
+    script.run(5.0)
+    assert results == [DISPUTED]
+
+
 def test_a_queue_reports_the_leaders_refusal_of_what_it_has_accepted(script):
     results = []
     script.follower.on_queue_result = lambda _key, result: results.append(result)

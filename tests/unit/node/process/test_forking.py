@@ -87,10 +87,29 @@ asyncio.run(main())
 """
 
 
+_PARENT_OF_A_STOPPED_CHILD = """
+import asyncio, os, signal, sys
+from wraft.node._process.forking import ForkRunner
+
+def stop():
+    os.symlink(str(os.getpid()), sys.argv[1])
+    os.kill(os.getpid(), signal.SIGSTOP)
+
+async def main():
+    os.register_at_fork(after_in_child=stop)  # It still has all files, and no death signal.
+    ForkRunner().start(bytes, print)
+    os.waitid(os.P_ALL, 0, os.WSTOPPED | os.WNOWAIT)
+    os.kill(os.getpid(), signal.SIGKILL)
+
+asyncio.run(main())
+"""
+
+
 @pytest.mark.slow
-async def test_a_child_dies_with_its_parent(tmp_path: Path) -> None:
-    command = [sys.executable, "-c", _PARENT, str(tmp_path / "pid")]
-    parent = await asyncio.to_thread(subprocess.run, command, check=False)
+@pytest.mark.parametrize("code", [_PARENT, _PARENT_OF_A_STOPPED_CHILD], ids=["running", "stopped"])
+async def test_a_child_dies_with_its_parent(tmp_path: Path, code: str) -> None:
+    command = [sys.executable, "-c", code, str(tmp_path / "pid")]
+    parent = await asyncio.to_thread(subprocess.run, command, check=False, start_new_session=True)
     assert parent.returncode == -signal.SIGKILL
     status = Path("/proc", (tmp_path / "pid").readlink(), "status")
 

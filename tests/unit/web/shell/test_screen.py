@@ -198,3 +198,12 @@ def test_a_person_is_told_of_a_wrong_clock(ahead_by: float, peer: str, words: li
     status = make_status(clock=ClockStatus(ahead_by=ahead_by, differing={peer: -ahead_by}))
     texts = [banner.text for banner in decide(Facts(status, "list")).banners]
     assert texts == [f"{text} Check its date and time." for text in words]
+
+
+@pytest.mark.parametrize("is_owner", [False, True])
+def test_only_an_owner_is_offered_to_set_the_time_back(is_owner: bool) -> None:
+    facts = Facts(make_status(clock=ClockStatus(log_ahead_by=86_400)), "list", is_owner=is_owner)
+    (banner,) = decide(facts).banners
+    assert banner.text.startswith("The time in this list is 24 hours ahead")
+    assert ("set-time-back" in banner.buttons) is is_owner
+    assert "wrong-time" not in str(decide(facts._replace(is_offline=True)).banners)

@@ -72,6 +72,7 @@ GROUPS: Final = {
         "doctor": Lazy("node._cli.doctor:doctor", "diagnose problems and suggest fixes"),
         "backup": Lazy("node._cli.backup:backup", "back up a running cluster to a file"),
         "restore": Lazy("node._cli.backup:restore", "create a new cluster from a backup"),
+        "set-time-back": Lazy("node._cli.admin:set_time_back", "undo the effect of a wrong clock"),
         "force-new-cluster": Lazy(
             "node._cli.force_new_cluster:run", "recover from a lost majority or a stuck entry"
         ),

@@ -114,6 +114,9 @@ class PeersStatus(Struct, frozen=True, kw_only=True):
     incompatible: dict[NodeId, str] = {}
     """Connected peers with an incompatible version or app, and keepers that were rolled back, each
     with the reason."""
+    older_members: tuple[NodeId, ...] = ()
+    """The members whose earlier version of WRaft holds back features that all must understand, such
+    as `Admin.set_time_back`. A leader also lists those that it has not heard from."""
     in_cluster: tuple[NodeId, ...] = ()
     """While this member has no cluster: the connected peers that do, whose leader it waits for."""
     is_turned_away: bool = False
@@ -257,6 +260,7 @@ def status_of_member(view: MemberView) -> Status:
             status.peers,
             is_turned_away=view.is_turned_away,
             incompatible=view.incompatible,
+            older_members=view.older_members,
             other_clusters=view.other_clusters,
         ),
         state=replace(

@@ -7,12 +7,15 @@ from functools import partial
 from secrets import randbits, token_hex
 from typing import Any
 
+import anyio
+
 from wraft.core._checks import (
     check_flag,
     check_names,
     check_node_id,
     check_number,
     check_type,
+    checked_timeout,
     requester,
 )
 from wraft.core._concurrency.callbacks import resolve
@@ -21,6 +24,7 @@ from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.effects import Bootstrap, OperationRequested
 from wraft.core._consensus.membership import bootstrap
 from wraft.core._driver import control, stopping
+from wraft.core._driver.clock.set_back import NOT_AHEAD
 from wraft.core._driver.driver import Driver
 from wraft.core._driver.requests.operations import OperationDone
 from wraft.core._journal.startup import begin_with_snapshot
@@ -28,8 +32,16 @@ from wraft.core._local_state.confirmed import confirmed_copy
 from wraft.core._local_state.replica import LocalReplica
 from wraft.core._state_machine import Contents, StateMachine
 from wraft.core._types import ANY_INDEX, CLOSED, Index, NodeId
-from wraft.core._wire.messages import LogSurvey, MembersChange, StateChunk
-from wraft.core.errors import InvalidConfig, OperationRefused, RaftError, StateFailed, Stopped
+from wraft.core._wire.messages import LogSurvey, MembersChange, StateChunk, TimeRequest
+from wraft.core.errors import (
+    InvalidConfig,
+    NoLeader,
+    OperationRefused,
+    OutcomeUnknown,
+    RaftError,
+    StateFailed,
+    Stopped,
+)
 from wraft.core.interfaces import State, Storage
 
 
@@ -287,6 +299,54 @@ class Admin:
         control.request_snapshot(driver, accept_replay=accept_replay)
         if reason := control.why_no_snapshot(driver):
             raise StateFailed(reason)
+
+    async def set_time_back(self, *, by: str = "", timeout: float | None = None) -> float:  # noqa: ASYNC109 - it ends in an error, not a cancellation
+        """Set `Context.now` back to the time of the clocks, and return by how many seconds.
+
+        Use it if a wrong clock has moved the time ahead (`Status.clock.log_ahead_by`). This is the
+        only way in which `Context.now` decreases. Timers and stored times stay as they are, so a
+        deadline that has passed by the wrong time may lie ahead again. Only the leader logs `by`.
+
+        :param timeout: in seconds; the default is `Config.propose_timeout`
+        :raises OperationRefused: the time is not ahead, the clocks disagree, or a member has an
+            earlier version of WRaft (`Status.peers.older_members`); nothing was changed
+        :raises OutcomeUnknown: no answer in time; the time may still be set back
+        :raises Stopped, StateFailed: as for `Node.read`
+        """
+        seconds = self._config.propose_timeout if timeout is None else checked_timeout(timeout)
+        driver = self._started()
+        driver.require_running()
+        request, parts = TimeRequest(randbits(47), requester(by)), driver.parts
+        if not (ahead_by := parts.log_clock.ahead_by(driver.clock())):
+            raise OperationRefused(NOT_AHEAD)
+        replies: asyncio.Queue[str] = asyncio.Queue()
+        parts.time_set_back.waiting[request.request] = replies.put_nowait
+        try:
+            with anyio.move_on_after(seconds):
+                await self._repeat_until_set_back(driver, request, replies)
+                return ahead_by
+        finally:
+            del parts.time_set_back.waiting[request.request]
+        raise driver.requests.explain(OutcomeUnknown("no answer in time: the time may be set back"))
+
+    async def _repeat_until_set_back(
+        self, driver: Driver, request: TimeRequest, replies: asyncio.Queue[str]
+    ) -> None:
+        parts, pause = driver.parts, self._config.heartbeat_interval
+        while True:
+            refusal = ""
+            parts.time_set_back.ask(request)
+            driver.leave_routine()
+            driver.tick()
+            with anyio.move_on_after(self._config.retry_interval):
+                refusal = await replies.get()
+            with suppress(NoLeader):
+                await self.confirm_leader()  # An earlier attempt may have succeeded.
+                if not (parts.log_clock.is_set_back or parts.log_clock.ahead_by(driver.clock())):
+                    return
+                if refusal:
+                    raise OperationRefused(refusal)
+            await anyio.sleep(pause)
 
     async def confirm_leader(self, *, timeout: float | None = None) -> None:  # noqa: ASYNC109 - it ends in an error, not a cancellation
         """Wait until a leader has reached a majority. Raises as `Node.read` does.

@@ -21,6 +21,7 @@ import anyio
 from msgspec.structs import replace
 
 from wraft.core._api.admin import Admin
+from wraft.core._api.reference_clock import ReferenceClock
 from wraft.core._checks import (
     check_flag,
     check_methods,
@@ -120,6 +121,8 @@ class Environment:
     :param rng: randomizes timeouts; seed it in tests. Ids never come from it
     :param clock: a monotonic clock, in seconds. Timeouts depend on it, but safety does not
     :param wall_clock: seconds since 1970; supplies `Context.now` while this member is the leader
+    :param reference_clock: returns a server's seconds since 1970, or None. A voter without keepers
+        checks `wall_clock` against it, and if it is alone, waits up to 3 s for the first answer
     :param applying: shared memory holding two integers of format "Q": the index of the entry being
         applied, or 0, and a counter that grows between its commands. It lets another thread or
         process identify the entry if a command hangs or kills the process
@@ -133,6 +136,7 @@ class Environment:
     rng: Random | None = None
     clock: Callable[[], float] = time.monotonic
     wall_clock: Callable[[], float] = time.time
+    reference_clock: Callable[[], Awaitable[float | None]] | None = None
     applying: memoryview | None = None
     checks: StateChecks | None = None
     advice: Advice = field(default_factory=Advice)
@@ -142,6 +146,8 @@ class Environment:
         check_type("rng", self.rng, Random | None, "a random.Random")
         check_type("clock", self.clock, Callable, "a function")
         check_type("wall_clock", self.wall_clock, Callable, "a function")
+        if self.reference_clock is not None:
+            check_type("reference_clock", self.reference_clock, Callable, "an async function")
         check_type("applying", self.applying, memoryview | None, "a memoryview")
         check_type("advice", self.advice, Advice, "an Advice")
 
@@ -187,6 +193,7 @@ class Node(Generic[S_co]):
     _owner: asyncio.Task[Any] | None = None
     """The task that started the node. An event loop refers to its tasks only weakly, so one that
     waits forever in the `async with` block would otherwise be collected, and stop the member."""
+    _reference: ReferenceClock | None = None
 
     def __init__(
         self,
@@ -776,11 +783,14 @@ class Node(Generic[S_co]):
         return Driver(member, self._ports())
 
     def _ports(self) -> Ports:
+        if (read := self._environment.reference_clock) is not None:
+            self._reference = ReferenceClock(read, self._started)
         return Ports(
             storage=self._storage,
             send=self._transport.send,
             clock=self._clock,
             wall_clock=self.host.wall_clock,
+            ask_reference=None if self._reference is None else self._reference.ask,
             pumped=self._on_pumped,
             on_datagram=self._notifications.on_datagram,
             on_needed_peers=_peer_chooser(self._transport),
@@ -842,6 +852,8 @@ class Node(Generic[S_co]):
 
     async def _halt_and_disconnect(self, driver: Driver) -> None:
         self._replica.close()
+        if self._reference is not None:
+            self._reference.cancel()
         driver.halt(Stopped("this node was stopped"))
         await finish(self._disconnect())
 

@@ -19,6 +19,7 @@ from wraft.core._driver.agreement.replay import ReplayCheck
 from wraft.core._driver.agreement.rounds import Rounds
 from wraft.core._driver.clock.clock_check import ClockCheck
 from wraft.core._driver.clock.log_clock import LogClock
+from wraft.core._driver.clock.set_back import TimeSetBack
 from wraft.core._driver.logs.activity_log import ActivityLog
 from wraft.core._driver.logs.audit import Audit
 from wraft.core._driver.peers.datagrams import OnDatagram
@@ -66,6 +67,8 @@ class Ports(Struct, frozen=True, kw_only=True):
     """Called after each run of the pump, when `deadline`, `error` and `raft` may have changed."""
     wall_clock: Callable[[], float] = lambda: 0.0
     """Returns seconds since 1970."""
+    ask_reference: Callable[[], None] | None = None
+    """See `ClockCheck`."""
     on_datagram: OnDatagram = lambda _sender, _data: None
     on_needed_peers: Callable[[NeededPeers], None] | None = None
     """See `Peers`."""
@@ -122,8 +125,13 @@ class Parts:
             on_datagram=ports.on_datagram,
             on_needed=ports.on_needed_peers,
         )
-        self.wall_clocks = ClockCheck(raft, machine, self.peers, clock, ports.wall_clock)
+        self.wall_clocks = ClockCheck(
+            raft, machine, self.peers, clock, ports.wall_clock, ask_reference=ports.ask_reference
+        )
         self.log_clock = LogClock(raft.config, raft, machine, health, self.wall_clocks)
+        self.time_set_back = TimeSetBack(
+            raft, self.peers, self.wall_clocks, self.log_clock, clock=clock, put=put
+        )
         self.requests = Requests(
             raft, member.proposals, member.queue, ports.advice, self.peers.full
         )

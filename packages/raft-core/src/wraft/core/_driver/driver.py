@@ -316,7 +316,8 @@ class Driver:
         else:
             self.parts.activity.log_step(inputs, out)
             self._wall_clocks.on_step(inputs, now)
-            self.peers.full.on_step(inputs)
+            self._log_clock.on_step()
+            self.peers.on_step(inputs)
             self._execute_with_changes(out)
 
     def _execute(self, out: Output) -> None:

@@ -21,6 +21,8 @@ from wraft.core._wire.messages import (
     Forward,
     StateChunk,
     StateRequest,
+    TimeReply,
+    TimeRequest,
 )
 from wraft.core.errors import (
     MalformedMessage,
@@ -114,6 +116,8 @@ def _on_driver_message(driver: Driver, peer: NodeId, message: DriverMessage) -> 
         driver.leave_routine()
         if isinstance(message, StateRequest | StateChunk):
             driver.peers.transfers.on_message(peer, message)
+        elif isinstance(message, TimeRequest | TimeReply):
+            driver.parts.time_set_back.on_message(peer, message)
         else:
             driver.parts.rounds.on_message(peer, message)
     driver.pump(tick=driver.parts.repair.copy is not None)

@@ -1,6 +1,7 @@
 """What a driver's parts know about their member, collected for its status."""
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.raft import Raft
@@ -27,6 +28,7 @@ class MemberView(Struct, frozen=True, kw_only=True):
     is_turned_away: bool
     incompatible: dict[NodeId, str]
     other_clusters: dict[NodeId, OtherCluster]
+    older_members: tuple[NodeId, ...]
     state_error: str | None
     blocked: Blocked | None
     newer_commands: int
@@ -47,12 +49,15 @@ def view_of(driver: Driver) -> MemberView:
         error=driver.error,
         error_type=driver.error_type,
         committed=parts.audit.configuration,
-        clock=parts.wall_clocks.status,
+        clock=replace(
+            parts.wall_clocks.status, log_ahead_by=parts.log_clock.ahead_by(driver.clock())
+        ),
         comparison=parts.findings.comparison(driver.trust),
         quota=parts.quota.usage(),
         is_turned_away=parts.peers.full.refused_by is not None,
         incompatible=dict(parts.peers.dropped.incompatible),
         other_clusters=dict(parts.peers.headers.other_clusters),
+        older_members=parts.peers.versions.holdouts(),
         state_error=driver.health.error,
         blocked=driver.health.blocked,
         newer_commands=parts.requests.queue.newer_commands,

@@ -30,6 +30,8 @@ class Observers(Struct, kw_only=True):
     """
     run_rollback: Callable[[Callable[[], None]], None] = call
     """Calls the function that rolls back a failed command, so that a member can time it."""
+    on_time_replaced: Callable[[], None] = lambda: None
+    """Called when a snapshot or an operator has replaced `Timeline.now`, which may be earlier."""
     applying: list[int] | memoryview = field(default_factory=lambda: [0, 0])
     """See `Environment.applying`."""
 

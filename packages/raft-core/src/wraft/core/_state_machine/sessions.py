@@ -60,6 +60,10 @@ LARGE_DRAFT: Final = "large draft"
 """The `sender` of the entry without commands that sets `Sessions.is_large_draft`. A field of its
 own would lengthen every entry of every cluster."""
 
+SET_TIME_BACK: Final = msgspec.msgpack.encode("set the time back")
+"""The data of the entry whose time replaces the log's. It is not a batch, so that an earlier
+version stops there instead of continuing with another time."""
+
 
 class SessionCommands(Struct, frozen=True, array_like=True, omit_defaults=True, gc=False):
     """The data of a COMMAND entry: commands that one client proposed together.
@@ -137,6 +141,8 @@ def decode_session_commands(data: bytes) -> SessionCommands:
     try:
         return _decoder.decode(data)
     except msgspec.DecodeError as error:
+        if data == SET_TIME_BACK:
+            return SessionCommands("", 0, 0, ())
         raise UnsupportedVersion(f"a log entry cannot be read by this version: {error}") from error
 
 

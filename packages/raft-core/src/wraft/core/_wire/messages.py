@@ -410,7 +410,8 @@ class Greeting(Struct, frozen=True, array_like=True, tag=20, gc=False):
     Its header identifies the sender's cluster, and its fields give that cluster's number of voters
     and the highest index that the sender knows to be committed. `time` is the sender's wall clock,
     and `asks_time` requests a greeting in return (`_driver.clock`). With `is_full`, a leader
-    tells the receiver that it has no place for it (`_driver.peers.full_cluster`).
+    tells the receiver that it has no place for it (`_driver.peers.full_cluster`). `version` says
+    which entries the sender can apply (`_driver.peers.versions`).
     """
 
     voters: Count
@@ -418,6 +419,7 @@ class Greeting(Struct, frozen=True, array_like=True, tag=20, gc=False):
     time: Time | None = None
     asks_time: bool = False
     is_full: bool = False
+    version: Count = 0
 
 
 # --- application messages, which are not replicated (`_driver.peers.datagrams`) -------------------
@@ -523,6 +525,25 @@ class DigestVerdict(Struct, frozen=True, array_like=True, tag=44):
 DigestMessage: TypeAlias = DigestRequest | DigestReply | DigestVerdict
 
 
+# --- setting the time back (`_driver.clock.set_back`) ---------------------------------------------
+
+
+@final
+class TimeRequest(Struct, frozen=True, array_like=True, tag=45, gc=False):
+    """Asks the leader to set the log's time back to that of the clocks."""
+
+    request: Count
+    by: Requester = ""
+
+
+@final
+class TimeReply(Struct, frozen=True, array_like=True, tag=46, gc=False):
+    """Without a `refusal`, the leader has proposed the entry. It may still be lost."""
+
+    request: Count
+    refusal: str = ""
+
+
 # --- all messages ---------------------------------------------------------------------------------
 
 
@@ -559,7 +580,9 @@ WithoutTerm: TypeAlias = (
 Message: TypeAlias = WithTerm | WithoutTerm
 """Messages of the algorithm."""
 
-DriverMessage: TypeAlias = Datagrams | StateRequest | StateChunk | DigestMessage
+DriverMessage: TypeAlias = (
+    Datagrams | StateRequest | StateChunk | DigestMessage | TimeRequest | TimeReply
+)
 """Messages that the algorithm never sees."""
 
 AnyMessage: TypeAlias = Message | DriverMessage

@@ -1,4 +1,4 @@
-"""`wraft init`, `members`, `transfer` and `snapshot`: administration of a running cluster."""
+"""`wraft init`, `members`, `transfer`, `snapshot` and `set-time-back`, for a running cluster."""
 
 import time
 from math import inf
@@ -23,7 +23,15 @@ from wraft.node._cli.subcommand import (
 from wraft.node._client.command_connection import call_member
 from wraft.node._client.reconnection import Connector
 from wraft.node._errors import ExitCode, RequestFailed
-from wraft.node._member.requests import ChangeMembers, GetStatus, Init, Keep, TakeSnapshot, Transfer
+from wraft.node._member.requests import (
+    ChangeMembers,
+    GetStatus,
+    Init,
+    Keep,
+    SetTimeBack,
+    TakeSnapshot,
+    Transfer,
+)
 from wraft.node._service.control_socket import LocalConnector
 
 CHANGE_TIMEOUT: Final = 60.0
@@ -172,3 +180,15 @@ def snapshot(options: Options, *, accept_replay: bool) -> None:
     index = call_member(find_member(options), TakeSnapshot(options.timeout, accept_replay))
     text = f"Stored a snapshot of all entries up to {index}."
     write_result(options, text, snapshot_index=index)
+
+
+@click.command(cls=Subcommand, writes=True)
+@request_options()
+def set_time_back(options: Options) -> None:
+    """Set the cluster's time back to that of the members' clocks.
+
+    Use it if `wraft status` says that `Context.now` is ahead, and the clocks are right. Timers and
+    stored times stay as they are, so a deadline that has passed may lie ahead again.
+    """
+    seconds = call_member(find_member(options), SetTimeBack(options.timeout))
+    write_result(options, f"Set the cluster's time back by {seconds:,.0f} s.", seconds=seconds)

@@ -189,6 +189,8 @@ def _facts(report: Report) -> list[tuple[str, str]]:
         facts.append(("outdated", f"cannot serve reads: {status.state.error}"))
     if status.state.release or status.state.is_draft:
         facts.append(("release", describe_release(status)))
+    if older := status.peers.older_members:
+        facts.append(("version", f"new features wait for a current WRaft on {', '.join(older)}"))
     if not status.configuration.settled:
         facts.append(("members", "changing"))
     return facts

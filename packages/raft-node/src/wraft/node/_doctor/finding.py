@@ -206,9 +206,8 @@ def check_log_time(ahead: float) -> Iterator[Finding]:
         yield Finding(
             "time",
             f"`Context.now` is {amount} ahead of this member's clock.",
-            "Correct the clocks of all members. If they are right, an earlier leader's was ahead. "
-            "`Context.now` never goes back, so it stays ahead, and timers for a date run early. "
-            "If the State needs the true date, restore a backup from before that.",
+            "Correct the clocks of all members. If they are right, an earlier leader's was ahead, "
+            "and timers for a date run early until you run `wraft set-time-back`.",
         )
 
 

@@ -58,6 +58,7 @@ __all__ = [
     "Request",
     "RevokeToken",
     "RunQuery",
+    "SetTimeBack",
     "TakeBackup",
     "TakeSnapshot",
     "Transfer",
@@ -232,6 +233,17 @@ class TakeSnapshot(Request[int], frozen=True):
                 "later: see the member's log"
             ) from None
         return status.log.snapshot_index
+
+
+class SetTimeBack(Request[float], frozen=True):
+    """Calls `Admin.set_time_back`. Returns the seconds."""
+
+    for_admins = True
+
+    timeout: Seconds
+
+    async def run(self, member: AnyMember, caller: Caller) -> float:
+        return await member.node.admin.set_time_back(by=caller.by, timeout=self.timeout)
 
 
 class TakeBackup(Request[BackupFile], frozen=True):

@@ -7,6 +7,8 @@ latest time that most clocks have reached, including at least one member's (`agr
 - Of only two, the earlier one wins, because a late timer does less harm than an early one.
   A clock that is behind even the log is ignored, unless most are, in which case the log is wrong.
 - Keepers can hold the time back, but cannot advance it beyond the clocks of all members.
+- Without keepers, a voter asks its host's *reference clock*, if it has one, and counts that like a
+  keeper's. So even the first entry of a member that is alone has a checked time.
 
 A member sends its time in each `Greeting`, and a keeper in each `FetchReply`, so both arrive before
 an election. Earlier versions send none, and are not counted. A delay only makes a peer's clock seem
@@ -33,7 +35,7 @@ from wraft.core._consensus.state import RaftState
 from wraft.core._driver.peers.peers import Peers
 from wraft.core._driver.timer_queue import Timed
 from wraft.core._state_machine import StateMachine
-from wraft.core._types import NodeId, Role, Time, is_keeper, timestamp_of
+from wraft.core._types import KEEPER_PREFIX, NodeId, Role, Time, is_keeper, timestamp_of
 from wraft.core._wire.messages import FetchLog, FetchReply, Forward, Greeting
 
 _log = logging.getLogger("wraft.core")
@@ -48,6 +50,11 @@ _RECHECK_DIFFERING: Final = 60.0
 _RECHECK_AGREEING: Final = 3600.0
 """Seconds until a peer is asked again. A keeper does not announce that its clock was changed."""
 
+REFERENCE: Final = f"{KEEPER_PREFIX}site"
+"""The name of the reference clock among the peers."""
+_REFERENCE_TIMEOUT: Final = 3.0
+"""Seconds for which a leader that knows no other clock holds back proposals for it."""
+
 _UNITS: Final = (("days", 86_400), ("hours", 3600), ("minutes", 60))
 
 
@@ -59,6 +66,9 @@ class ClockStatus(Struct, frozen=True, kw_only=True):
     is 0 if most clocks, including this one, are within 10 seconds of it."""
     differing: dict[NodeId, float] = {}
     """The peers whose clocks differ by more than that, and the seconds by which each is ahead."""
+    log_ahead_by: float = 0.0
+    """Seconds by which `Context.now` is ahead of most clocks, if that is more than 10. It takes 17
+    hours to recover from each minute, unless somebody calls `Admin.set_time_back`."""
 
 
 def describe_difference(ahead_by: float) -> str:
@@ -91,6 +101,7 @@ class ClockCheck(Timed):
     """What one member knows about the clocks. Each `now` comes from the monotonic clock.
 
     :param wall_clock: returns seconds since 1970
+    :param ask_reference: has `on_reference` called later
     """
 
     def __init__(
@@ -100,7 +111,12 @@ class ClockCheck(Timed):
         peers: Peers,
         clock: Callable[[], float],
         wall_clock: Callable[[], float],
+        *,
+        ask_reference: Callable[[], None] | None = None,
     ) -> None:
+        self._ask_reference = ask_reference
+        self._reference_due = -inf
+        """Until when to wait for the reference clock."""
         self._raft = raft
         self._machine = machine
         self._peers = peers
@@ -137,6 +153,25 @@ class ClockCheck(Timed):
             self._retry_at = -inf
             self._is_unsure = self.is_holding = True
             self.wake_at(now)
+
+    def on_reference(self, time: Time | None, now: float) -> None:
+        """Take the time of the reference clock, or None if it could not be read."""
+        self._reference_due = -inf
+        if time is not None:
+            self._record(REFERENCE, time, now)
+        self._update(now)
+
+    @property
+    def latest_offset(self) -> float:
+        """The earliest offset that most clocks have not passed, including this member's."""
+        offsets = [*self._counted().values(), *([self.offset] if self._is_valid else [])]
+        return sorted(offsets)[len(offsets) // 2] if offsets else inf
+
+    @property
+    def is_time_agreed(self) -> bool:
+        """Whether this member's corrected clock is within `TOLERANCE` of `latest_offset`."""
+        is_close = abs(self.offset + self.correction - self.latest_offset) <= TOLERANCE
+        return is_close and not self._is_unsure
 
     def admit(self, inputs: list[Input]) -> list[Input]:
         """Return the inputs for a step, which lack proposals while the time is in doubt."""
@@ -195,7 +230,8 @@ class ClockCheck(Timed):
     def _forget_disconnected(self) -> None:
         """Voters still count, because what a leader appends meanwhile commits when they return."""
         raft = self._raft
-        for peer in self._readings.keys() - raft.connected - raft.configuration.all_voters:
+        kept = raft.configuration.all_voters | {REFERENCE}
+        for peer in self._readings.keys() - raft.connected - kept:
             del self._readings[peer]
             self._outdated.discard(peer)
 
@@ -207,11 +243,24 @@ class ClockCheck(Timed):
             if reading.offset is not None and peer not in self._outdated
         }
 
+    def _counted(self) -> dict[NodeId, float]:
+        """Like `_offsets`, for the clocks that have a say."""
+        configuration = self._raft.configuration
+        counted = configuration.replicas | configuration.keepers | self._reference()
+        return {peer: offset for peer, offset in self._offsets().items() if peer in counted}
+
+    def _reference(self) -> frozenset[NodeId]:
+        """Return `REFERENCE` if this member uses it."""
+        configuration = self._raft.configuration
+        is_needed = self._raft.node_id in configuration.all_voters and not configuration.keepers
+        return frozenset([REFERENCE] if is_needed and self._ask_reference else [])
+
     # --- asking --------------------------------------------------------------------------------
 
     def _missing(self) -> frozenset[NodeId]:
         """Return the peers whose time is awaited. Unlike a member, a keeper must be asked."""
-        return (self._raft.configuration.keepers - self._readings.keys()) | self._outdated
+        asked = self._raft.configuration.keepers | self._reference()
+        return (asked - self._readings.keys()) | self._outdated
 
     def _questions(self) -> dict[NodeId, float]:
         """Return when to ask each peer."""
@@ -221,22 +270,37 @@ class ClockCheck(Timed):
             peers |= raft.configuration.keepers
         questions = {peer: reading.ask_at for peer, reading in self._readings.items()}
         questions |= dict.fromkeys(self._missing(), -inf)
-        return {peer: questions[peer] for peer in sorted(peers & raft.connected & questions.keys())}
+        reachable = (peers & raft.connected) | self._reference()
+        return {peer: questions[peer] for peer in sorted(reachable & questions.keys())}
 
     def _ask(self, peers: Sequence[NodeId], now: float) -> None:
-        if keepers := tuple(filter(is_keeper, peers)):
+        if REFERENCE in peers:
+            self._request_reference(now)
+        if keepers := tuple(peer for peer in peers if is_keeper(peer) and peer != REFERENCE):
             self._peers.outbox.transmit(Send(keepers, FetchLog(after=self._raft.commit_index)))
         if members := tuple(peer for peer in peers if not is_keeper(peer)):
             self._peers.headers.greet(members, asks_time=True)
         if peers:
             self._retry_at = now + self._raft.config.retry_interval
 
+    def _request_reference(self, now: float) -> None:
+        """Its answer may never come, so it is missing only until it has been asked."""
+        if REFERENCE in self._missing():
+            self._outdated.discard(REFERENCE)
+            self._readings[REFERENCE] = _Reading(None)
+            self._reference_due = now + _REFERENCE_TIMEOUT
+        reading = self._readings[REFERENCE]
+        self._readings[REFERENCE] = reading._replace(ask_at=now + _RECHECK_DIFFERING)
+        if self._ask_reference is not None:
+            self._ask_reference()
+
     # --- conclusions ---------------------------------------------------------------------------
 
     def _update(self, now: float) -> None:
         configuration = self._raft.configuration
-        counted = configuration.replicas | configuration.keepers
-        offsets = {peer: offset for peer, offset in self._offsets().items() if peer in counted}
+        if self._reference() & self._missing():
+            self._request_reference(now)
+        offsets = self._counted()
         self._correct(offsets, now)
         self._report(offsets)
 
@@ -245,12 +309,15 @@ class ClockCheck(Timed):
             configuration, configuration.all_voters - missing
         )
         is_waiting = now < self._wait_until and not offsets and bool(missing & self._raft.connected)
-        self._is_unsure = lacks_quorum or is_waiting
+        awaits_reference = now < self._reference_due and not offsets
+        self._is_unsure = lacks_quorum or is_waiting or awaits_reference
         self.is_holding |= self._is_unsure
 
         self.wake_at(max(now, self._retry_at, min(self._questions().values(), default=inf)))
         if is_waiting:
             self.wake_by(self._wait_until)
+        if awaits_reference:
+            self.wake_by(self._reference_due)
         if self._held and not self._must_hold():
             self.wake_by(now)  # For a step, which takes them.
 
@@ -273,11 +340,11 @@ class ClockCheck(Timed):
     def _offset_of_log(self, now: float) -> float:
         """Return the log's latest time as an offset.
 
-        Before the first command there are no timers to protect, so without keepers this member's
-        clock takes its place. Otherwise a newcomer could make the cluster begin in 1970.
+        Before the first command there are no timers to protect, so without a server's clock this
+        member's takes its place. Otherwise a newcomer could make the cluster begin in 1970.
         """
         raft, latest = self._raft, self._machine.timeline.now
-        if latest or raft.configuration.keepers:
+        if latest or raft.configuration.keepers or REFERENCE in self._counted():
             return latest - now
         entries = raft.log.slice(raft.log.first_index, raft.log.last_index + 1)
         is_new = raft.snapshot is None and not any(entry.time for entry in entries)

@@ -2,7 +2,8 @@
 
 The time comes from the leader's wall clock, as corrected by its peers (`clock_check`), unless the
 log is ahead of that because some clock was wrong or was set back. In that case, time advances from
-the log's latest timestamp by the monotonic clock, so it never goes backwards or stands still.
+the log's latest timestamp by the monotonic clock, so it never stands still, and goes backwards
+only at an operator's request (`set_back`).
 
 A `Context.call_at` timer fires when an entry reaches its time. If nobody proposes such an entry,
 the leader appends one without commands. A `Context.call_later` timer fires only when such an
@@ -17,12 +18,17 @@ from typing import Final
 from wraft.core._config import Config
 from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.raft import Raft
-from wraft.core._driver.clock.clock_check import MAX_DRIFT, ClockCheck
+from wraft.core._driver.clock.clock_check import MAX_DRIFT, TOLERANCE, ClockCheck
 from wraft.core._driver.clock.countdowns import MAX_EXPIRED, Countdowns
 from wraft.core._driver.health import StateHealth
 from wraft.core._driver.timer_queue import Timed
-from wraft.core._state_machine import TIMER_INTERVAL, StateMachine, encode_timer_entry
-from wraft.core._types import LEADER, MAX_TIME, Time
+from wraft.core._state_machine import (
+    SET_TIME_BACK,
+    TIMER_INTERVAL,
+    StateMachine,
+    encode_timer_entry,
+)
+from wraft.core._types import COMMAND, LEADER, MAX_TIME, Role, Time
 
 _RATE: Final = 0.999
 """How fast time advances while it is ahead of the wall clock. A monotonic clock may run slightly
@@ -48,6 +54,9 @@ class LogClock(Timed):
         health: StateHealth,
         check: ClockCheck,
     ) -> None:
+        self.is_set_back = False
+        """Whether the log has an unapplied entry that sets the time back. Later timestamps must not
+        continue the state's time, or they would undo it."""
         self._config = config
         self._raft = raft
         self._machine = machine
@@ -65,6 +74,7 @@ class LogClock(Timed):
         self._measured = 0.0
         """The clock of `_countdowns`, which omits pauses, as of `_measured_at`."""
         self._measured_at = -inf
+        machine.observers.on_time_replaced = self.forget
 
     def stamp(self, now: float) -> Time:
         """Return the `Entry.time` for commands that are appended now."""
@@ -79,10 +89,31 @@ class LogClock(Timed):
             return int(wall * 1e6)
         return min(int(seconds * 1e6), MAX_TIME)
 
+    def ahead_by(self, now: float) -> float:
+        """Return the seconds by which the log is ahead of most clocks, or 0 within `TOLERANCE`."""
+        seconds = self._extrapolate(now) - (now + self._check.latest_offset)
+        return seconds if self._latest and seconds > TOLERANCE else 0.0
+
+    def forget(self, *, is_set_back: bool = False) -> None:
+        """Go by the clocks alone, until `on_applied` learns the state's time again."""
+        self._latest, self.is_set_back = 0.0, is_set_back
+
+    def on_step(self) -> None:
+        """Update `is_set_back`. Call this after a step that was not routine, before it applies."""
+        raft = self._raft
+        may_append = raft.role in (LEADER, Role.CANDIDATE) and self._health.blocked is None
+        first = max(raft.applied_index, raft.log.base_index) + 1
+        unapplied = raft.log.slice(first, raft.log.last_index + 1) if may_append else ()
+        if any(entry.kind == COMMAND and entry.data == SET_TIME_BACK for entry in unapplied):
+            self.forget(is_set_back=True)
+        elif self.is_set_back:  # It is applied in this step, or it was lost.
+            self.is_set_back = False
+            self.on_applied(raft.now)
+
     def on_applied(self, now: float) -> None:
         """Catch up with the state's time and timers."""
         timeline = self._machine.timeline
-        if timeline.now > self._extrapolate(now):
+        if timeline.now > self._extrapolate(now) and not self.is_set_back:
             self._latest = timeline.now
             self._latest_at = now
         self.deadline = inf

@@ -17,6 +17,7 @@ from wraft.core._consensus.membership.other_clusters import (
 )
 from wraft.core._consensus.state import RaftState
 from wraft.core._driver.peers.dropped_messages import DroppedMessages
+from wraft.core._driver.peers.versions import OWN_VERSION
 from wraft.core._types import (
     NO_CLUSTER,
     Index,
@@ -196,4 +197,8 @@ class PeerHeaders:
 
     def _make_greeting(self) -> Greeting:
         raft = self._raft
-        return Greeting(voters=len(raft.configuration.voters), commit_index=raft.commit_index)
+        return Greeting(
+            voters=len(raft.configuration.voters),
+            commit_index=raft.commit_index,
+            version=OWN_VERSION,
+        )

@@ -1,11 +1,11 @@
 """A member's side of the network: what it sends, whom it accepts, and whom it needs."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final, NamedTuple
 
 from wraft.core._config import MAX_PENDING
-from wraft.core._consensus.effects import Input
+from wraft.core._consensus.effects import Input, Received
 from wraft.core._consensus.state import RaftState
 from wraft.core._driver.peers.datagrams import DatagramRouter, OnDatagram
 from wraft.core._driver.peers.dropped_messages import DroppedMessages
@@ -13,10 +13,12 @@ from wraft.core._driver.peers.full_cluster import FullCluster
 from wraft.core._driver.peers.outbox import Outbox
 from wraft.core._driver.peers.peer_headers import PeerHeaders
 from wraft.core._driver.peers.state_transfer import StateTransfers
+from wraft.core._driver.peers.versions import ClusterVersion
 from wraft.core._driver.timer_queue import Timers
 from wraft.core._driver.trust import Trust
 from wraft.core._state_machine import StateMachine
 from wraft.core._types import NodeId
+from wraft.core._wire.messages import Greeting
 
 SMALL_CLUSTER: Final = 8
 """Clusters of up to this many members are fully connected."""
@@ -69,6 +71,7 @@ class Peers:
         "headers",
         "outbox",
         "transfers",
+        "versions",
     )
 
     def __init__(
@@ -93,6 +96,7 @@ class Peers:
         transmit = self.outbox.transmit_direct
         self.datagrams = DatagramRouter(raft, self.dropped, transmit, on_datagram)
         self.transfers = StateTransfers(raft, machine, trust, transmit, clock)
+        self.versions = ClusterVersion(raft)
         self._on_needed = on_needed
         self._needed: NeededPeers | None = None
         self._update_needed()
@@ -105,6 +109,13 @@ class Peers:
         """The set of connected peers has changed."""
         for part in self.dropped, self.headers, self.datagrams, self.transfers:
             part.peers_changed(connected)
+
+    def on_step(self, inputs: Sequence[Input]) -> None:
+        """Read the greetings in a step that was not routine."""
+        self.full.on_step(inputs)
+        for item in inputs:
+            if isinstance(item, Received) and isinstance(item.message, Greeting):
+                self.versions.on_greeting(item.sender, item.message.version)
 
     def announce_changes(self, now: float) -> None:
         """Tell the peers and the transport of a new configuration, leader or term."""

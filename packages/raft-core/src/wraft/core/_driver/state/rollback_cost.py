@@ -31,7 +31,7 @@ class RollbackCost:
         roll_back()
         seconds = self._clock() - started
         now = self._machine.timeline.now  # By the clock, a replay would seem to be all refusals.
-        allowed = _SHARE * (now - self._updated_at)
+        allowed = _SHARE * max(0.0, now - self._updated_at)  # An operator may have set it back.
         self._excess = max(0.0, self._excess - allowed) + min(seconds, _MAX_SECONDS)
         self._updated_at = now
         if self._excess > _BURST_SECONDS and not self._has_warned:

@@ -24,6 +24,7 @@ from wraft.transport.webrtc.browser import BrowserTransport
 from wraft.web._shell.page.urls import introducer_urls
 from wraft.web._shell.session.presenter import Presenter
 from wraft.web._shell.session.runner import MemberRunner
+from wraft.web._shell.session.site_clock import read_site_clock
 from wraft.web._shell.session.viewer_session import ViewerSession
 from wraft.web._shell.storage.catalogue import last_bookmark
 from wraft.web._shell.storage.cluster_store import Bookmark, ClusterStore
@@ -141,6 +142,7 @@ class Tab:
                 connect_keepers=partial(BrowserKeeperTransport, token=token),
                 evict=_evict,
                 platform=BrowserPlatform(),
+                site_clock=partial(read_site_clock, self._document),
             )
             running = asyncio.ensure_future(self.runner.run(bootstrap=bootstrap, entered=entered))
             lock.on_stolen = partial(self._abandon, self.runner, running)

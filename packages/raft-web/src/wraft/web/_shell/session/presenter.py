@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from wraft.core import is_keeper
+from wraft.core import RaftError, is_keeper
 from wraft.core.errors import MissingRelease, StorageFull, StorageInUse
 from wraft.core.recovery import force_new_cluster
 from wraft.storage.localstorage import free_units
@@ -431,6 +431,7 @@ class Presenter:
         return {
             **self.menu.actions,
             "accept-replay": self._ask_to_accept_replay,
+            "set-time-back": self._ask_to_set_time_back,
             "save-misread": self._save_file,
             "dismiss-mismatch": self._dismiss_mismatch,
             "keep-owner-link": self._show_owner_link,
@@ -485,6 +486,29 @@ class Presenter:
         )
         accept = partial(self.node.admin.take_snapshot, accept_replay=True)
         self.document.dialog.ask(question, accept)
+
+    def _ask_to_set_time_back(self) -> None:
+        document = self.document
+        now = document.time_text(self.node.host.wall_clock(), is_exact=True)
+        lines = (
+            _("It is now {time} on this device. Continue only if that is right.", time=now),
+            _("Times that are already saved do not change. Deadlines that have passed may reopen."),
+        )
+        question = Question(_("Set the time back?"), lines, _("Set it back"), _("Cancel"))
+        document.dialog.ask(question, lambda: document.spawn(self._set_time_back()))
+
+    async def _set_time_back(self) -> None:
+        try:
+            await self.node.admin.set_time_back()
+        except RaftError:
+            if self.node.status().clock.log_ahead_by:
+                self.document.messages.show(
+                    _(
+                        "The time was not set back. Open or reload this page on all devices, "
+                        "check their clocks, and try again."
+                    )
+                )
+        self.document.redraw()
 
     def _save_file(self) -> None:
         """Save all that this device has, including pending changes, as the storage may be full."""

@@ -53,6 +53,7 @@ class MemberRunner:
     :param connect: makes the `BrowserTransport`
     :param connect_keepers: makes the transport to the site's keepers, if it has any
     :param platform: derives the view-only link; without it there is none
+    :param site_clock: see `Environment.reference_clock`
     """
 
     def __init__(
@@ -66,6 +67,7 @@ class MemberRunner:
         connect_keepers: Callable[..., KeeperTransport],
         evict: Evict,
         platform: Platform | None = None,
+        site_clock: Callable[[], Awaitable[float | None]] | None = None,
     ) -> None:
         self.route = route
         self.store = store
@@ -76,6 +78,7 @@ class MemberRunner:
         self._connect = partial(Network, document, store.key, connect, connect_keepers)
         self._platform = platform if page.options.viewable else None
         self._evict = evict
+        self._site_clock = site_clock
         missing = page.options.missing_items
         draw = partial(document.draw, "old-version")
         self._earlier_versions = EarlierVersions(document, store, page.make_state, missing, draw)
@@ -191,7 +194,9 @@ class MemberRunner:
             keep_corrupt=lambda _: self._earlier_versions.keep_corrupt(node.host.contents),
             snapshot_on_exit=False,  # A page gets no time for it.
             environment=Environment(
-                checks=page.options.checks, advice=Advice(closed="it continues under a new link")
+                reference_clock=self._site_clock,
+                checks=page.options.checks,
+                advice=Advice(closed="it continues under a new link"),
             ),
         )
         node.host.is_owner = identity.ownership.is_owner_in

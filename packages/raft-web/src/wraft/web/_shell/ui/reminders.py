@@ -92,8 +92,25 @@ def reminders(facts: Facts) -> Iterator[Banner]:
         yield Banner("keeper-space", notice[0], more=notice[1])
     if text := storage_warning(facts.estimate, local_space=facts.local_space):
         yield Banner("storage-warning", text)
-    if is_usable and abs(facts.status.clock.ahead_by) >= _WRONG_CLOCK:
+    yield from _clock_banners(facts) if is_usable else ()
+
+
+def _clock_banners(facts: Facts) -> Iterator[Banner]:
+    if abs(facts.status.clock.ahead_by) >= _WRONG_CLOCK:
         yield _wrong_clock(facts.status)
+    elif facts.status.clock.log_ahead_by >= _WRONG_CLOCK and not facts.is_offline:
+        yield _wrong_time(facts)  # Offline, this device's own clock may be behind.
+
+
+def _wrong_time(facts: Facts) -> Banner:
+    text = _(
+        "The time in this {noun} is {time} ahead, because a device's clock was wrong.",
+        noun=facts.noun,
+        time=_duration(facts.status.clock.log_ahead_by),
+    )
+    if facts.is_owner:
+        return Banner("wrong-time", text, {"set-time-back": _("Set it back…")})
+    return Banner("wrong-time", f"{text} {_('An owner can set it back.')}", kind="calm")
 
 
 def _wrong_clock(status: Status) -> Banner:
