@@ -18,7 +18,7 @@ from datetime import datetime
 from msgspec import Struct
 
 import addresses
-from wraft.core import Refused, command
+from wraft.core import Refused, command, query
 
 
 class Mailing(Struct):
@@ -32,6 +32,14 @@ class Mailing(Struct):
             raise Refused("Check the address.")
         self.members.append(addresses.normalize(address))
 
+    @query
+    def last(self) -> list[str]:
+        return self.members[-5:]
+
+    @query
+    def last_by_library(self) -> list[str]:
+        return addresses.tail(self.members)  # This might modify the State, so it is guarded.
+
     @command
     def fill(self, size: int) -> None:
         self.archive = "x" * size
@@ -44,6 +52,9 @@ class Mailing(Struct):
 _LIBRARY = """
 def is_valid(address):
     return "@" in address and {}
+
+def tail(items):
+    return items[-5:]
 
 def normalize(address):
     return {}

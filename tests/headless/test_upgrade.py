@@ -10,8 +10,9 @@ import pytest
 
 from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, wraft, wraft_process
 from tests.headless.writers import writing
+from tests.waiting import wait_until
 from tools.harness.introducer import IntroducerProcess
-from tools.harness.upgrade import OldVersion, old_version
+from tools.harness.upgrade import STORED, OldVersion, old_version
 
 # The first test may have to install the old version.
 pytestmark = [pytest.mark.nightly, pytest.mark.timeout(900)]
@@ -19,9 +20,10 @@ pytestmark = [pytest.mark.nightly, pytest.mark.timeout(900)]
 VALUES = {"colour": "red", "Käse/🧀": "two\nlines", "large": "x" * 50_000}
 
 
-@pytest.fixture(scope="module")
-def old() -> OldVersion:
-    return old_version()
+@pytest.fixture(scope="module", params=STORED, ids=lambda commit: commit[:8])
+def old(request: pytest.FixtureRequest) -> OldVersion:
+    """Each version whose data must open."""
+    return old_version(request.param)
 
 
 def pid_of(member: MemberProcess) -> int:
@@ -46,8 +48,9 @@ def run_old(old: OldVersion, member: MemberProcess, *command: str | Path) -> Non
 
 @pytest.mark.parametrize("leader_first", [False, True], ids=["leader_last", "leader_first"])
 def test_three_members_are_upgraded_in_turn_without_losing_a_write(
-    old: OldVersion, new_cluster: Cluster, leader_first: bool
+    new_cluster: Cluster, leader_first: bool
 ) -> None:
+    old = old_version()
     with old.selected():
         new_cluster.start_three()
     members, leader = new_cluster.members, new_cluster.leader()
@@ -138,7 +141,23 @@ def test_an_upgraded_keeper_serves_its_data_to_members_of_both_versions(
         assert state_of(bob)["values"] == VALUES
         bob.run("put", "new", "value")
         bob.kill()
-        with old.selected():
+        released = old_version()
+        with released.selected():
             ann.start()
-        assert old.runs_in(pid_of(ann))
+        assert released.runs_in(pid_of(ann))
         assert state_of(ann)["values"] == {**VALUES, "new": "value"}
+
+
+def test_the_status_names_the_members_that_new_entries_wait_for(servers: Cluster) -> None:
+    with old_version().selected():
+        servers.start_three()
+    first, *others = servers.members
+    for member in first, others[0]:
+        assert member.stop() == 0
+        member.start()
+        member.run("wait", "--timeout", str(TIMEOUT))
+    first.run("transfer", first.node_id, "--timeout", str(TIMEOUT))
+    wait_until(lambda: first.status["peers"]["older_members"] == [others[1].node_id])
+    assert others[1].stop() == 0
+    others[1].start()
+    wait_until(lambda: first.status["peers"]["older_members"] == [])

@@ -43,9 +43,9 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a leader whose replay differs returns its results to healthy members",
         "test_a_leader_that_waits_for_an_operator_gives_nobody_its_results",
-        "core/_driver/requests/results.py",
-        "elif proposer and not self._health.replay_error:",
-        "elif proposer:",
+        "core/_driver/trust.py",
+        "if evidence.suspect_since or self.health.replay_error:",
+        "if evidence.suspect_since:",
     ),
     Mutant(
         "a snapshot is made from the State that the program holds",
@@ -71,7 +71,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a repair omits the last applied entry",
         "test_corrupt_states_are_found_and_repaired",
-        "core/_driver/corruption.py",
+        "core/_driver/agreement/repair.py",
         "copy.index + 1, raft.applied_index + 1)",
         "copy.index + 1, raft.applied_index)",
     ),
@@ -85,9 +85,9 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a repair saves the cluster's snapshot instead of its own",
         "test_processes_with_a_random_state_say_so_and_take_one_state",
-        "core/_driver/corruption.py",
-        "encode_backup(raft, machine.snapshot())",
-        "encode_backup(raft, copy.data)",
+        "core/_driver/agreement/repair.py",
+        "encode_backup(raft, machine.snapshot(), last)",
+        "encode_backup(raft, copy.data, last)",
     ),
     Mutant(
         "a page saves an empty state before a repair",
@@ -100,14 +100,14 @@ MUTANTS: tuple[Mutant, ...] = (
         "a member whose replay differs takes a snapshot when it stops",
         "test_a_replay_that_differs_leaves_the_stored_data_alone",
         "core/_driver/state/snapshots.py",
-        "if self._why_unconfirmed() or self._postpone():",
+        "if self._trust.why_no_snapshot() or self._postpone():",
         "if False:",
     ),
     Mutant(
         "a member stops without recording its latest changes",
         "test_a_replay_that_differs_leaves_the_stored_data_alone",
-        "core/_driver/corruption.py",
-        "index > max(self._recorded_index, self._snapshot_index)",
+        "core/_driver/agreement/recorded.py",
+        "index > max(self.index, stored)",
         "False",
     ),
     Mutant(
@@ -120,8 +120,8 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "members whose replay differs confirm each other's state",
         "test_a_member_that_was_absent_does_not_overrule_the_recorded_state",
-        "core/_driver/corruption.py",
-        "return bool(self._health.replay_error or self._machine.evidence.suspect_since)",
+        "core/_driver/agreement/rounds.py",
+        "return not self._trust.may(Right.REPORT) and self._trust.difference is None",
         "return False",
     ),
     # The context of a command
@@ -135,7 +135,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a client may name another member as its sender",
         "test_a_client_that_is_no_member_cannot_be_a_member_or_a_timer",
-        "core/_driver/driver.py",
+        "core/_driver/inbound.py",
         "if batch.sender or batch.is_owner:",
         "if batch.is_owner:",
     ),
@@ -194,7 +194,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "wraft snapshot returns before the snapshot is durable",
         "test_a_snapshot_waits_for_the_disk_and_sigterm_does_not",
         "core/status.py",
-        "        snapshot_index=driver.journal.durable_snapshot_index,\n",
+        ", snapshot_index=view.snapshot_index",
         "",
     ),
     # Entries that cannot be applied

@@ -23,12 +23,27 @@ from tools.harness.repository import ROOT
 _SITE_CACHE = "build/wraft-web"
 
 
+VOTES = ("vote stability", "election safety", "quorums")
+"""The invariants that a wrong vote breaks."""
+COMMITTED = ("leader completeness", "state machine safety", "quorums", "exactly once", "running")
+"""The invariants that the loss of a committed entry breaks."""
+SCRIPTS = "test_a_script_has_the_expected_results"
+
+
+class Simulation(NamedTuple):
+    """Random histories of the core, one of which must break one of the `invariants`."""
+
+    invariants: tuple[str, ...]
+    profile: str | None = None
+    first_seed: int = 0
+
+
 class Mutant(NamedTuple):
     """A bug that breaks a guarantee: it replaces `right` with `wrong` in one file."""
 
     name: str
-    test: str
-    """The name of the test function that must fail. It must be unique under `tests`."""
+    test: str | Simulation
+    """What must fail: a simulation, or a test function whose name is unique under `tests`."""
     file: str
     """Relative to the package `wraft`, such as `core/_keeper.py`, or to an app's `src`."""
     right: str
@@ -85,12 +100,21 @@ class Checkout:
 
     def pytest(self, *arguments: str) -> tuple[int, str]:
         """Run pytest in the copy. Return its exit code and output."""
-        sources = [*self.root.glob("packages/*/src"), *self.root.glob("apps/*/src")]
-        inherited = {key: value for key, value in os.environ.items() if "PYTEST" not in key}
         # The fixtures may have to build a site, for which the caller's timeout allows.
         options = ("--quiet", "--tb=short", "-o", "timeout_func_only=true")
+        return self._run("pytest", *options, *arguments)
+
+    def search(self, simulation: Simulation) -> str:
+        """Run a simulation in the copy, and return what failed. See `core/search.py`."""
+        profile = [simulation.profile] if simulation.profile else []
+        _, output = self._run("tests.mutants.core.search", str(simulation.first_seed), *profile)
+        return output.splitlines()[-1]
+
+    def _run(self, module: str, *arguments: str) -> tuple[int, str]:
+        sources = [*self.root.glob("packages/*/src"), *self.root.glob("apps/*/src")]
+        inherited = {key: value for key, value in os.environ.items() if "PYTEST" not in key}
         process = subprocess.Popen(
-            [sys.executable, "-m", "pytest", *options, *arguments],
+            [sys.executable, "-m", module, *arguments],
             cwd=self.root,
             env={**inherited, "PYTHONPATH": os.pathsep.join(map(str, sources))},
             stdout=subprocess.PIPE,

@@ -1,16 +1,20 @@
-"""Each planted bug that loses or exposes data fails the test that it names."""
+"""Each planted bug that loses or exposes data fails the test or simulation that it names."""
 
 import re
 
 import pytest
 
-from tests.mutants import keepers, pages, servers
-from tests.mutants.planting import Checkout, Mutant, node_ids
+from tests.mutants.catalog import MUTANTS
+from tests.mutants.planting import Checkout, Mutant, Simulation, node_ids
 
 pytestmark = pytest.mark.timeout(600)  # The copy may have to build its own site.
 
-MUTANTS = (*keepers.MUTANTS, *pages.MUTANTS, *servers.MUTANTS)
-TESTS = sorted({mutant.test for mutant in MUTANTS})
+SIMULATED = [mutant for mutant in MUTANTS if isinstance(mutant.test, Simulation)]
+TESTED = [mutant for mutant in MUTANTS if mutant not in SIMULATED]
+TESTS = sorted({mutant.test for mutant in TESTED})
+
+CLIENT_INVARIANTS = ("linearizable reads", "linearizability")
+"""Any bug can break these first."""
 
 
 @pytest.fixture(scope="session")
@@ -18,7 +22,19 @@ def checkout(tmp_path_factory: pytest.TempPathFactory) -> Checkout:
     return Checkout(tmp_path_factory.mktemp("checkout"))
 
 
-@pytest.mark.parametrize("mutant", MUTANTS, ids=lambda mutant: mutant.name)
+@pytest.mark.parametrize("mutant", SIMULATED, ids=lambda mutant: mutant.name)
+def test_the_simulator_finds_the_bug(mutant: Mutant, checkout: Checkout) -> None:
+    with checkout.planted(mutant):
+        found = checkout.search(mutant.test)
+    expected = [f"invariant: {name}" for name in (*mutant.test.invariants, *CLIENT_INVARIANTS)]
+    assert found in expected or found.startswith("script: ")
+
+
+def test_the_simulator_finds_nothing_without_a_bug(checkout: Checkout) -> None:
+    assert checkout.search(Simulation(())) == "nothing failed"
+
+
+@pytest.mark.parametrize("mutant", TESTED, ids=lambda mutant: mutant.name)
 def test_the_cited_test_catches_the_bug(mutant: Mutant, checkout: Checkout) -> None:
     with checkout.planted(mutant):
         code, output = checkout.pytest("--exitfirst", *node_ids()[mutant.test])

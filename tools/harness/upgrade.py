@@ -26,8 +26,11 @@ from uv import find_uv_bin
 
 from tools.harness.repository import ROOT
 
-BASELINE = "e2967f2adf22a54aa27b05558b63b331ae010a55"
-"""The commit whose data every later version must open."""
+RELEASED = "322a209378fd239512797e803379ca7f668579f9"
+"""The commit whose members must work with the checkout's."""
+
+STORED = ("e2967f2adf22a54aa27b05558b63b331ae010a55", RELEASED)
+"""The commits whose data every later version must open."""
 
 _PRINT_PACKAGE_PATHS = (
     "import todo, wraft as namespace; print(*todo.__path__, *namespace.__path__, sep='\\n')"
@@ -82,7 +85,7 @@ class OldVersion:
         return site
 
 
-def old_version(commit: str = BASELINE) -> OldVersion:
+def old_version(commit: str = RELEASED) -> OldVersion:
     """Return a commit of this repository, which is installed on first use.
 
     :raises RuntimeError: the git history lacks the commit

@@ -13,7 +13,7 @@ from tests.browser.cluster.keepers import Keeper
 from tests.browser.cluster.window import Window, link_to_view
 from tests.browser.killable import KillableBrowser
 from tests.browser.site import build_todo, serve
-from tools.harness.upgrade import old_version
+from tools.harness.upgrade import STORED, old_version
 
 # The test may have to install the old version, and builds both sites.
 pytestmark = [pytest.mark.nightly, pytest.mark.timeout(1200)]
@@ -67,10 +67,11 @@ def owner_link(window: Window) -> str:
     return link
 
 
+@pytest.mark.parametrize("commit", STORED, ids=lambda commit: commit[:8])
 def test_a_profile_keeps_its_lists_its_pending_change_and_its_rights(
-    restartable: KillableBrowser, keeper: Keeper, tmp_path: Path
+    restartable: KillableBrowser, keeper: Keeper, tmp_path: Path, commit: str
 ) -> None:
-    old = old_version()
+    old = old_version(commit)
     old_site, new_site = old.site(), build_todo()
     assert version_of(old_site) != version_of(new_site)
     deployed = tmp_path / "site"

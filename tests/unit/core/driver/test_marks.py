@@ -91,6 +91,14 @@ def test_a_read_does_not_miss_a_write_that_has_failed_only_at_that_member(script
     assert isinstance(script.read(script.follower), StateFailed)
 
 
+def test_a_read_without_digests_does_not_miss_a_write_that_has_failed_only_there(monkeypatch):
+    monkeypatch.setattr("wraft.core._driver.trust.is_compared", lambda _state: False)
+    script = Script()
+    script.restart(LIBRARIES["stricter"], script.follower)
+    script.store(script.leader, DISPUTED)
+    assert isinstance(script.read(script.follower), StateFailed)
+
+
 def test_reads_at_a_follower_succeed_while_commands_keep_being_refused(script):
     replies = []
     for number in range(40):

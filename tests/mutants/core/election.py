@@ -1,110 +1,108 @@
-"""Bugs of votes, elections and terms; see `known_bugs`."""
+"""Bugs of votes, elections and terms."""
 
-from tests.mutants.core.known_bugs import COMMITTED, VOTES, Bug
+from tests.mutants.planting import COMMITTED, SCRIPTS, VOTES, Mutant, Simulation
 
-ELECTION_BUGS = (
-    Bug(
+MUTANTS = (
+    Mutant(
         "a voter grants its vote without comparing logs",
-        "on_request_vote",
+        Simulation(COMMITTED),
+        "core/_consensus/election.py",
         "is_up_to_date = raft.log.is_up_to_date(message.last_log_index, message.last_log_term)",
         "is_up_to_date = True",
-        COMMITTED,
     ),
-    Bug(
+    Mutant(
         "a voter compares log lengths before last terms",
-        "is_up_to_date",
+        Simulation(COMMITTED, "partitions"),
+        "core/_consensus/log.py",
         "return last_term > ours or (last_term == ours and last_index >= self.last_index)",
         "return last_index >= self.last_index",
-        COMMITTED,
-        "partitions",
     ),
-    Bug(
+    Mutant(
         "a voter votes twice in one term",
-        "on_request_vote",
+        Simulation(VOTES),
+        "core/_consensus/election.py",
         "granted = is_up_to_date and free",
         "granted = is_up_to_date",
-        VOTES,
     ),
-    Bug(
+    Mutant(
         "a vote is not written to the journal",
-        "vote_for",
-        "self.pending_writes.hard_state_changed = True",
-        "pass",
-        ("durable before send", "progress", *VOTES),
+        Simulation((*VOTES, "durable before send", "progress")),
+        "core/_consensus/state.py",
+        "self.pending_writes.hard_state_changed = True\n        self.reset_election_timer()",
+        "pass\n        self.reset_election_timer()",
     ),
-    Bug(
+    Mutant(
         "a voter sends its vote before it is durable",
-        "on_request_vote",
+        Simulation(("durable before send",)),
+        "core/_consensus/election.py",
         "durable=not raft.replies_early()",
         "durable=False",
-        ("durable before send",),
     ),
-    Bug(
+    Mutant(
         "a candidate requests votes before its own vote is durable",
-        "_request_votes",
+        Simulation(("durable before send",)),
+        "core/_consensus/election.py",
         "durable=not pre",
         "durable=False",
-        ("durable before send",),
     ),
-    Bug(
+    Mutant(
         "a candidate counts its own vote before it is durable",
-        "_finish_election",
-        "raft.become_candidate()",
-        "raft.become_candidate(); count_vote(raft, raft.candidacy, raft.node_id, granted=True)",
-        ("quorums", "durable before send"),
+        Simulation(("quorums", "durable before send")),
+        "core/_consensus/election.py",
+        "raft.become_candidate()\n        _request_votes(raft, pre=False)",
+        (
+            "raft.become_candidate(); count_vote(raft, raft.candidacy, raft.node_id, "
+            "granted=True)\n"
+            "        _request_votes(raft, pre=False)"
+        ),
     ),
-    Bug(
+    Mutant(
         "a minority elects a leader",
-        "_majority_vote",
+        Simulation(VOTES),
+        "core/_consensus/quorum.py",
         "needed = len(voters) // 2 + 1",
         "needed = max(len(voters) // 2, 1)",
-        VOTES,
     ),
-    Bug(
+    Mutant(
         "votes of learners and non-members count",
-        "_majority_vote",
+        Simulation(VOTES, "churn"),
+        "core/_consensus/quorum.py",
         "granted = sum(votes.get(voter) is True for voter in voters)",
         "granted = sum(votes.values())",
-        VOTES,
-        "churn",
     ),
-    Bug(
+    Mutant(
         "one of the two majorities elects a leader in a joint configuration",
-        "vote_result",
+        Simulation(VOTES, "churn", first_seed=18),
+        "core/_consensus/quorum.py",
         "if not configuration.outgoing:",
         "if True:",
-        VOTES,
-        "churn",
-        first_seed=18,
     ),
-    Bug(
+    Mutant(
         "pre-votes count as votes",
-        "become_candidate",
+        Simulation(VOTES, "partitions"),
+        "core/_consensus/state.py",
         "Candidacy({},",
         "Candidacy({**(self.candidacy.votes if self.candidacy else {}), self.node_id: True},",
-        VOTES,
-        "partitions",
     ),
-    Bug(
+    Mutant(
         "messages of older terms are processed",
-        "_accept_term",
+        Simulation((*VOTES, *COMMITTED, "durable before send", "log matching"), "pauses"),
+        "core/_consensus/raft.py",
         "if not is_plausible_term(",
         "if message.term < raft.term:\n        return True\n    if not is_plausible_term(",
-        (*VOTES, *COMMITTED, "durable before send", "log matching"),
-        "pauses",
     ),
-    Bug(
+    Mutant(
         "a higher term in a reply is ignored",
-        "_accept_term",
+        SCRIPTS,
+        "core/_consensus/raft.py",
         "raft.become_follower(message.term, None)\n        return True",
         "return False",
-        (),
     ),
-    Bug(
+    Mutant(
         "half of an even number of voters elects a leader",
-        "_majority_vote",
+        SCRIPTS,
+        "core/_consensus/quorum.py",
         "needed = len(voters) // 2 + 1",
         "needed = (len(voters) + 1) // 2",
-        (),
     ),
 )

@@ -1,134 +1,119 @@
-"""Bugs of configuration changes and leadership transfers; see `known_bugs`."""
+"""Bugs of configuration changes and leadership transfers."""
 
-from tests.mutants.core.known_bugs import COMMITTED, VOTES, Bug
+from tests.mutants.planting import COMMITTED, VOTES, Mutant, Simulation
 
-STEPS = ("configuration safety", "quorums")
+_STEPS = ("configuration safety", "quorums")
 
-MEMBERSHIP_BUGS = (
-    Bug(
+MUTANTS = (
+    Mutant(
         "two configuration changes run concurrently",
-        "reconfigure",
+        Simulation(("quorums",), "churn"),
+        "core/_consensus/membership/changes.py",
         "if raft.commit_index < max(leadership.term_start, raft.configuration_index):",
         "if raft.commit_index < leadership.term_start:",
-        ("quorums",),
-        "churn",
     ),
-    Bug(
+    Mutant(
         "a truncated configuration stays in force",
-        "truncate_configurations",
+        Simulation((*VOTES, *COMMITTED), "churn", first_seed=105),
+        "core/_consensus/state.py",
         "while self.configuration_index >= index:",
         "while False:",
-        VOTES + COMMITTED,
-        "churn",
-        first_seed=105,
     ),
-    Bug(
+    Mutant(
         "voters change without a joint configuration",
-        "first_step_to",
+        Simulation(_STEPS, "churn"),
+        "core/_consensus/configuration.py",
         "if target.voters == self.voters:",
         "if True:",
-        STEPS,
-        "churn",
     ),
-    Bug(
+    Mutant(
         "a leader leaves the joint configuration before it is committed",
-        "reconfigure",
+        Simulation(_STEPS, "churn"),
+        "core/_consensus/membership/changes.py",
         "if raft.commit_index < max(leadership.term_start, raft.configuration_index):",
         "if raft.commit_index < raft.configuration_index and not raft.configuration.is_joint:",
-        STEPS,
-        "churn",
     ),
-    Bug(
+    Mutant(
         "a leader counts learners in its quorum",
-        "quorum_progress",
+        Simulation(("quorums",), "churn"),
+        "core/_consensus/quorum.py",
         "    reached = {",
-        "    if (now := raft.configuration).learners:\n"
-        "        counted = now.of(now.voters + now.learners, (), now.outgoing)\n"
-        "        return quorum_value(counted, "
-        "lambda peer: value_of(progress[peer]) if peer in progress else own)\n"
-        "    reached = {",
-        ("quorums",),
-        "churn",
+        (
+            "    if (now := raft.configuration).learners:\n"
+            "        counted = now.of(now.voters + now.learners, (), now.outgoing)\n"
+            "        return quorum_value(counted, lambda peer: value_of(progress[peer]) if "
+            "peer in progress else own)\n"
+            "    reached = {"
+        ),
     ),
-    Bug(
+    Mutant(
         "automatic growth adds a removed member again",
-        "next_growth",
-        " - set(configuration.tombstones)",
-        "",
-        STEPS,
-        "churn",
+        Simulation(_STEPS, "churn"),
+        "core/_consensus/membership/automatic.py",
+        "new = sorted(set(connected) - configuration.members - set(configuration.tombstones)",
+        "new = sorted(set(connected) - configuration.members",
     ),
-    Bug(
+    Mutant(
         "a change drops the tombstones of earlier removals",
-        "tombstones_with",
+        Simulation(_STEPS, "churn"),
+        "core/_consensus/configuration.py",
         "return (*(member for member in self.tombstones if member not in dropped), *new)",
         "return tuple(new)",
-        STEPS,
-        "churn",
     ),
-    Bug(
+    Mutant(
         "a delayed duplicate of a change request is executed again",
-        "on_change",
+        Simulation(_STEPS, "churn", first_seed=13),
+        "core/_consensus/membership/changes.py",
         "if configuration.change != request.name and (",
         "if False and (",
-        STEPS,
-        "churn",
-        first_seed=13,
     ),
-    Bug(
+    Mutant(
         "a removal takes effect before it is committed",
-        "take_output",
+        Simulation(_STEPS, "churn"),
+        "core/_consensus/raft.py",
         "if raft.commit_index >= raft.uncommitted_configuration:",
         "if raft.uncommitted_configuration < inf:",
-        STEPS,
-        "churn",
     ),
-    Bug(
+    Mutant(
         "a removal takes effect in the joint configuration",
-        "commit_configuration",
+        Simulation(_STEPS, "churn"),
+        "core/_consensus/state.py",
         "if not self.configuration.is_joint:",
         "if True:",
-        STEPS,
-        "churn",
     ),
-    Bug(
+    Mutant(
         "messages of removed members are processed",
-        "_receive",
+        Simulation(_STEPS, "churn"),
+        "core/_consensus/raft.py",
         "if raft.tombstones and sender in raft.tombstones and sender != raft.leader:",
         "if False:",
-        STEPS,
-        "churn",
     ),
-    Bug(
+    Mutant(
         "a learner and a voter are exchanged without a joint configuration",
-        "_exchange",
+        Simulation(_STEPS, "crowds"),
+        "core/_consensus/membership/automatic.py",
         "return configuration.first_step_to(replace(target, chosen=chosen))",
         "return replace(target, chosen=chosen)",
-        ("configuration safety", "quorums"),
-        "crowds",
     ),
-    Bug(
+    Mutant(
         "a voter that loses its place is forgotten",
-        "_exchange",
+        Simulation(("configuration safety",), "crowds"),
+        "core/_consensus/membership/automatic.py",
         "{*configuration.learners, *successors}",
         "configuration.learners",
-        ("configuration safety",),
-        "crowds",
     ),
-    Bug(
+    Mutant(
         "a replaced member gets no tombstone",
-        "next_replacement",
+        Simulation(("configuration safety",), "lost-storages"),
+        "core/_consensus/membership/automatic.py",
         "tombstones = configuration.tombstones_with(removed)",
         "tombstones = configuration.tombstones",
-        ("configuration safety",),
-        "lost-storages",
     ),
-    Bug(
+    Mutant(
         "two members are swapped without a joint configuration",
-        "next_replacement",
+        Simulation(_STEPS, "lost-storages"),
+        "core/_consensus/membership/automatic.py",
         "return configuration.first_step_to(replace(target, tombstones=tombstones))",
         "return replace(target, tombstones=tombstones)",
-        ("configuration safety", "quorums"),
-        "lost-storages",
     ),
 )

@@ -1,150 +1,135 @@
-"""Bugs of replication, commits and applying entries; see `known_bugs`."""
+"""Bugs of replication, commits and applying entries."""
 
-from tests.mutants.core.known_bugs import COMMITTED, Bug
+from tests.mutants.planting import COMMITTED, SCRIPTS, Mutant, Simulation
 
-REPLICATION_BUGS = (
-    Bug(
+MUTANTS = (
+    Mutant(
         "a follower acknowledges entries before they are durable",
-        "_reply_when_durable",
+        Simulation(("durable before send",)),
+        "core/_consensus/raft.py",
         "raft.send((raft.leader,), reply, durable=True)",
         "raft.send((raft.leader,), reply)",
-        ("durable before send",),
     ),
-    Bug(
+    Mutant(
         "an early reply acknowledges entries that are not durable",
-        "_reply_when_durable",
+        Simulation(("durable before send",), "slow-storage"),
+        "core/_consensus/raft.py",
         "min(upto, pending.durable_index)",
         "upto",
-        ("durable before send",),
-        "slow-storage",
     ),
-    Bug(
+    Mutant(
         "an early reply names a term that is not durable",
-        "replies_early",
+        Simulation(("durable before send",), "slow-storage"),
+        "core/_consensus/state.py",
         "pending.hard_state_changed or pending.hard_state_in_flight",
         "False",
-        ("durable before send",),
-        "slow-storage",
     ),
-    Bug(
+    Mutant(
         "a leader counts its own entries before they are durable",
-        "advance_commit",
+        Simulation(("quorums",)),
+        "core/_consensus/replication.py",
         "raft.pending_writes.durable_index",
         "raft.log.last_index",
-        ("quorums",),
     ),
-    Bug(
+    Mutant(
         "one of the two majorities commits in a joint configuration",
-        "quorum_value",
+        Simulation(COMMITTED, "churn"),
+        "core/_consensus/quorum.py",
         "if configuration.outgoing:",
         "if False:",
-        COMMITTED,
-        "churn",
     ),
-    Bug(
+    Mutant(
         "a minority commits",
-        "majority_value",
+        Simulation(COMMITTED),
+        "core/_consensus/quorum.py",
         "reached[(len(reached) - 1) // 2]",
         "reached[-1]",
-        COMMITTED,
     ),
-    Bug(
+    Mutant(
         "an entry of an older term commits by counting replicas (figure 8)",
-        "advance_commit",
+        Simulation(("quorums",)),
+        "core/_consensus/replication.py",
         "raft.log.term_at(int(reached)) == raft.term",
         "int(reached)",
-        ("quorums",),
     ),
-    Bug(
+    Mutant(
         "any reply acknowledges all that was sent",
-        "on_append_reply",
+        Simulation((*COMMITTED, "progress")),
+        "core/_consensus/replication.py",
         "progress.on_accepted(message.match_index)",
         "progress.on_accepted(progress.next_index - 1)",
-        ("progress", *COMMITTED),
     ),
-    Bug(
+    Mutant(
         "a follower acknowledges its whole log instead of the matched prefix",
-        "on_append_entries",
+        Simulation(COMMITTED, "snapshots", first_seed=95),
+        "core/_consensus/follower.py",
         "raft.accepted_upto = max(raft.accepted_upto or 0, last)",
         "raft.accepted_upto = log.last_index",
-        COMMITTED,
-        "snapshots",
-        first_seed=95,
     ),
-    Bug(
+    Mutant(
         "a follower commits entries after the matched prefix",
-        "on_append_entries",
+        Simulation(COMMITTED, "partitions", first_seed=60),
+        "core/_consensus/follower.py",
         "min(message.commit_index, last)",
         "min(message.commit_index, log.last_index)",
-        COMMITTED,
-        "partitions",
-        first_seed=60,
     ),
-    Bug(
+    Mutant(
         "a follower keeps a conflicting entry",
-        "merge",
+        Simulation((*COMMITTED, "log matching"), "partitions"),
+        "core/_consensus/follower.py",
         "if term != entry.term:",
         "if term is None:",
-        ("log matching", *COMMITTED),
-        "partitions",
     ),
-    Bug(
+    Mutant(
         "a delayed message truncates newer entries",
-        "merge",
+        Simulation((*COMMITTED, "durable before send"), "lossy-network"),
+        "core/_consensus/follower.py",
         "if term != entry.term:",
         "if True:",
-        ("durable before send", *COMMITTED),
-        "lossy-network",
     ),
-    Bug(
+    Mutant(
         "a follower does not compare the term of the previous entry",
-        "on_append_entries",
+        Simulation((*COMMITTED, "log matching"), "partitions"),
+        "core/_consensus/follower.py",
         "if log.term_at(prev) != message.prev_log_term:",
         "if log.term_at(prev) is None:",
-        ("log matching", *COMMITTED),
-        "partitions",
     ),
-    Bug(
+    Mutant(
         "a leader truncates its own log to match a follower",
-        "on_append_reply",
+        Simulation(("leader append-only", "running")),
+        "core/_consensus/replication.py",
         "progress.on_rejected(message.match_index, agreement)",
         "raft.truncate_from(agreement + 1)",
-        ("leader append-only", "running"),
     ),
-    Bug(
+    Mutant(
         "the commit index decreases",
-        "on_append_entries",
+        Simulation(("monotonic term and commit",), "lossy-network"),
+        "core/_consensus/follower.py",
         "raft.commit_index = max(raft.commit_index, min(message.commit_index, last))",
         "raft.commit_index = min(message.commit_index, last)",
-        ("monotonic term and commit",),
-        "lossy-network",
     ),
-    Bug(
+    Mutant(
         "an entry is applied before it is committed",
-        "_take_applicable",
+        Simulation(("state machine safety",)),
+        "core/_consensus/raft.py",
         "limit = min(raft.commit_index, raft.pending_writes.durable_index)",
         "limit = raft.pending_writes.durable_index",
-        ("state machine safety",),
     ),
-    Bug(
+    Mutant(
         "a follower appends entries after a gap in its log",
-        "on_append_entries",
+        Simulation(
+            (*COMMITTED, "log matching", "monotonic term and commit", "durable before send"),
+            "snapshots",
+        ),
+        "core/_consensus/follower.py",
         "elif log.term_at(prev) != message.prev_log_term:",
         "elif log.term_at(prev) not in (None, message.prev_log_term):",
-        (
-            "log matching",
-            "running",
-            "monotonic term and commit",
-            "durable before send",
-            *COMMITTED,
-        ),
-        "snapshots",
     ),
-    Bug(
+    Mutant(
         "half of an even number of voters commits",
-        "majority_value",
+        SCRIPTS,
+        "core/_consensus/quorum.py",
         "reached[(len(reached) - 1) // 2]",
         "reached[len(reached) // 2]",
-        (),
     ),
 )

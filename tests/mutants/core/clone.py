@@ -1,170 +1,143 @@
-"""Bugs of the number of starts, and of members that run from a clone; see `known_bugs`.
+"""Bugs of the number of starts, and of members that run from a clone.
 
 The simulator's profile `clones` finds those that a history shows. Unit tests show the rare ones,
 and what the journal stores about starts.
 """
 
-from tests.mutants.core.known_bugs import Bug
+from tests.mutants.planting import Mutant
 
-_NUMBERED = "test_each_start_has_the_next_number"
-_NONCES = "test_the_nonces_of_earlier_starts_survive_a_restart"
-_TWINS = "test_clones_have_the_same_number_and_different_nonces"
-
-CLONE_BUGS = (
-    Bug(
+MUTANTS = (
+    Mutant(
         "a start reuses the number of the previous start",
-        "record_start",
+        "test_each_start_has_the_next_number",
+        "core/_journal/startup.py",
         "start=before.start + 1",
         "start=max(before.start, 1)",
-        (),
-        shown_by=_NUMBERED,
     ),
-    Bug(
+    Mutant(
         "a synced record loses the number of starts",
-        "on_start",
+        "test_each_start_has_the_next_number",
+        "core/_consensus/extensions/amnesia.py",
         "raft.amnesia.start = incarnation.start",
         "raft.amnesia.start = 0",
-        ("restart",),
-        "clones",
-        shown_by=_NUMBERED,
     ),
-    Bug(
+    Mutant(
         "the record of a start lacks the start",
-        "record_start",
+        "test_a_start_is_recorded_before_the_transport_knows_it",
+        "core/_journal/startup.py",
         "synced_record(sequence, restored.term, restored.voted_for, incarnation)",
         "synced_record(sequence, restored.term, restored.voted_for, None)",
-        ("restart", "recovering members", "running"),
-        "clones",
-        shown_by="test_a_start_is_recorded_before_the_transport_knows_it",
     ),
-    Bug(
+    Mutant(
         "a checkpoint loses the number of starts",
-        "_apply_checkpoint",
-        "restored.incarnation = record.incarnation or restored.incarnation",
-        "pass",
-        ("restart",),
-        "clones",
-        shown_by=_NUMBERED,
+        "test_each_start_has_the_next_number",
+        "core/_journal/records.py",
+        "restored.incarnation = record.incarnation or restored.incarnation\n    return log",
+        "pass\n    return log",
     ),
-    Bug(
+    Mutant(
         "a member runs although its start could not be stored",
-        "record_start",
+        "test_a_member_whose_start_cannot_be_recorded_only_shows_its_state",
+        "core/_journal/startup.py",
         "return error",
         "return None",
-        (),
-        shown_by="test_a_member_whose_start_cannot_be_recorded_only_shows_its_state",
     ),
-    Bug(
+    Mutant(
         "the record of a start is not synced",
-        "record_start",
-        "await append_and_wait(storage, record)",
-        "await append_and_wait(storage, record, sync=False)",
-        (),
-        shown_by="test_a_start_is_recorded_before_the_transport_knows_it",
+        "test_a_start_is_recorded_before_the_transport_knows_it",
+        "core/_journal/startup.py",
+        "await append_and_wait(storage, record)\n    except StorageFailed as error:",
+        "await append_and_wait(storage, record, sync=False)\n    except StorageFailed as error:",
     ),
-    Bug(
+    Mutant(
         "a recovered survivor counts its starts from zero",
-        "_record",
+        "test_the_survivor_is_newer_than_any_other_copy_of_its_journal",
+        "core/recovery.py",
         "start=before.start + _SKIPPED_STARTS,",
         "",
-        (),
-        shown_by="test_the_survivor_is_newer_than_any_other_copy_of_its_journal",
     ),
-    Bug(
+    Mutant(
         "a superseded clone starts again",
-        "open_journal",
+        "test_a_superseded_member_halts_and_cannot_start_again",
+        "core/_journal/startup.py",
         "if restored.incarnation.superseded:",
         "if False:",
-        (),
-        shown_by="test_a_superseded_member_halts_and_cannot_start_again",
     ),
-    Bug(
+    Mutant(
         "a superseded member does not store that it was superseded",
-        "on_superseded",
+        "test_a_superseded_member_halts_and_cannot_start_again",
+        "core/_driver/driver.py",
         "superseded=True",
         "superseded=False",
-        (),
-        shown_by="test_a_superseded_member_halts_and_cannot_start_again",
     ),
-    Bug(
+    Mutant(
         "a synced record loses the nonces of the latest starts",
-        "own_incarnation",
+        "test_the_nonces_of_earlier_starts_survive_a_restart",
+        "core/_consensus/extensions/amnesia.py",
         "nonces=raft.amnesia.nonces,",
         "",
-        ("restart",),
-        "clones",
-        shown_by=_NONCES,
     ),
-    Bug(
+    Mutant(
         "a journal has only the nonce of the latest start",
-        "record_start",
+        "test_the_nonces_of_earlier_starts_survive_a_restart",
+        "core/_journal/startup.py",
         "(*before.nonces, nonce)[-MAX_NONCES:]",
         "(nonce,)",
-        (),
-        shown_by=_NONCES,
     ),
-    Bug(
+    Mutant(
         "two clones with equal random generators have equal nonces",
-        "_start",
+        "test_clones_have_the_same_number_and_different_nonces",
+        "core/_api/node.py",
         "restored, token_hex(8)",
         'restored, f"{int(self._rng.random() * 2**64):016x}"',
-        (),
-        shown_by=_TWINS,
     ),
-    Bug(
+    Mutant(
         "a leader does not notify a member with an outdated memory epoch",
-        "check_epoch",
+        "test_a_member_in_an_earlier_memory_epoch_may_be_a_clone",
+        "core/_consensus/extensions/amnesia.py",
         "clones.send_epoch(raft, peer, known)",
         "pass",
-        (),
-        shown_by="test_a_member_in_an_earlier_memory_epoch_may_be_a_clone",
     ),
-    Bug(
+    Mutant(
         "a member ignores that its leader knows a later memory epoch",
-        "on_acknowledged",
+        "test_a_member_that_lacks_a_memory_epoch_is_a_clone",
+        "core/_consensus/extensions/clones.py",
         " or message.memory_epoch > epoch",
         "",
-        (),
-        shown_by="test_a_member_that_lacks_a_memory_epoch_is_a_clone",
     ),
-    Bug(
+    Mutant(
         "a clone that its leader has detected can start again",
-        "_pump",
+        "test_a_member_that_its_leader_finds_to_be_a_clone_records_it_and_halts",
+        "core/_driver/driver.py",
         "except Superseded:",
         "except ZeroDivisionError:",
-        (),
-        shown_by="test_a_member_that_its_leader_finds_to_be_a_clone_records_it_and_halts",
     ),
-    Bug(
+    Mutant(
         "a member with other entries instead of the acknowledged ones is no clone",
-        "on_acknowledged",
+        "test_a_member_with_another_entry_there_is_a_clone",
+        "core/_consensus/extensions/clones.py",
         "log.term_at(message.index) != message.entry_term",
         "log.term_at(message.index) is None",
-        (),
-        shown_by="test_a_member_with_another_entry_there_is_a_clone",
     ),
-    Bug(
+    Mutant(
         "a leader does not react when a member lacks acknowledged entries",
-        "check_rejection",
+        "test_a_member_that_refuses_what_it_acknowledged_may_be_a_clone",
+        "core/_consensus/extensions/clones.py",
         "rejection.hint_index < index and term is not None",
         "False",
-        (),
-        shown_by="test_a_member_that_refuses_what_it_acknowledged_may_be_a_clone",
     ),
-    Bug(
+    Mutant(
         "a member does not name its memory epoch in reply to a snapshot",
-        "_reply",
+        "test_a_reply_says_how_many_bytes_have_arrived",
+        "core/_consensus/snapshots.py",
         "memory_epoch=raft.amnesia.memory_epoch,",
         "",
-        (),
-        shown_by="test_a_reply_says_how_many_bytes_have_arrived",
     ),
-    Bug(
+    Mutant(
         "a leader ignores the memory epoch of the receiver of a snapshot",
-        "on_snapshot_reply",
+        "test_a_reply_confirms_its_read_round_unless_it_is_of_an_earlier_memory_epoch",
+        "core/_consensus/snapshots.py",
         "not amnesia.check_epoch(raft, leadership, sender, progress, message)",
         "False",
-        (),
-        shown_by="test_a_reply_confirms_its_read_round_unless_it_is_of_an_earlier_memory_epoch",
     ),
 )

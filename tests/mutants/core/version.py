@@ -1,89 +1,81 @@
 """Bugs in the releases of a State, and in members that cannot apply an entry."""
 
-from tests.mutants.core.known_bugs import Bug
+from tests.mutants.planting import Mutant, Simulation
 
 _SAFETY = ("releases", "state machine safety", "exactly once", "running")
-_UPDATES = "rolling-updates"
 
-VERSION_BUGS = (
-    Bug(
+MUTANTS = (
+    Mutant(
         "edited code applies the entries of the release with its number",
-        "_program_of",
+        Simulation(("releases",), "edits"),
+        "core/_state_machine/switching.py",
         "self.own.release in (release, None)",
         "release.number == self.own.version",
-        ("releases",),
-        "edits",
     ),
-    Bug(
+    Mutant(
         "a command of an earlier release is not converted",
-        "_apply_all",
+        Simulation(("releases",), "edits"),
+        "core/_state_machine/state_machine.py",
         "if batch.version != program.version:",
         "if False:",
-        ("releases",),
-        "edits",
     ),
-    Bug(
+    Mutant(
         "a timer of an earlier release is not converted",
-        "command_of",
+        Simulation(("releases",), "edits"),
+        "core/_state_machine/program.py",
         "if timer.version == self.version:",
         "if True:",
-        ("releases",),
-        "edits",
     ),
-    Bug(
+    Mutant(
         "a command goes ahead of the switch although its meaning has changed",
-        "_fit",
+        Simulation(("releases",), "edits"),
+        "core/_release/conversion.py",
         "if hook is not None and",
         "if False and",
-        ("releases",),
-        "edits",
     ),
-    Bug(
+    Mutant(
         "a configuration does not switch the release",
-        "_apply_other",
+        Simulation(_SAFETY, "rolling-updates"),
+        "core/_driver/state/entries.py",
         "programs.switch_to(configuration.release)",
         "pass",
-        _SAFETY,
-        _UPDATES,
     ),
-    Bug(
+    Mutant(
         "the newest code continues from a snapshot of an earlier release",
-        "load",
+        Simulation(_SAFETY, "rolling-updates"),
+        "core/_state_machine/switching.py",
         "self._program_of(written_by)",
         "self.own",
-        _SAFETY,
-        _UPDATES,
     ),
-    Bug(
+    Mutant(
         "a member skips an entry that it cannot apply",
-        "_take_applicable",
+        Simulation(_SAFETY, "rolling-updates"),
+        "core/_consensus/raft.py",
         "if not raft.releases.can_apply:",
         "if False:",
-        _SAFETY,
-        _UPDATES,
     ),
-    Bug(
+    Mutant(
         "running out of stack is a result",
-        "_failure",
+        Simulation(
+            ("releases", "state machine safety", "exactly once", "running", "progress"),
+            "rolling-updates",
+        ),
+        "core/_state_machine/state_machine.py",
         "MemoryError | RecursionError",
         "ZeroDivisionError",
-        (*_SAFETY, "progress"),
-        _UPDATES,
     ),
-    Bug(
+    Mutant(
         "a member takes a snapshot of a state that could not apply an entry",
-        "take",
-        "self._why_unconfirmed() or ",
+        "test_pending_reads_end_and_there_are_no_snapshots",
+        "core/_driver/state/snapshots.py",
+        "self._trust.why_no_snapshot() or ",
         "",
-        (),
-        shown_by="test_pending_reads_end_and_there_are_no_snapshots",
     ),
-    Bug(
+    Mutant(
         "a read sees a state that is out of date",
-        "read",
-        "self.health.error or self.corruption.refusal:",
+        "test_reads_are_refused_if_the_state_cannot_apply_an_entry",
+        "core/_driver/driver.py",
+        "self.trust.why_no_reads():",
         "None:",
-        (),
-        shown_by="test_reads_are_refused_if_the_state_cannot_apply_an_entry",
     ),
 )

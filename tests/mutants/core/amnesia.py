@@ -6,9 +6,9 @@ An empty `caught_by` means that only a rare history shows the bug, or that it on
 The scenario scripts show all.
 """
 
-from tests.mutants.core.known_bugs import Bug
+from tests.mutants.planting import SCRIPTS, Mutant, Simulation
 
-FORGOTTEN = (
+_FORGOTTEN = (
     "recovering members",
     "leader completeness",
     "log matching",
@@ -18,169 +18,147 @@ FORGOTTEN = (
     "running",
     "progress",
 )
-RESTARTED = ("restart", "recovering members", "monotonic term and commit", "vote stability")
+_RESTARTED = ("restart", "recovering members", "monotonic term and commit", "vote stability")
 
-AMNESIA_BUGS = (
-    Bug(
+MUTANTS = (
+    Mutant(
         "a recovering member votes",
-        "on_request_vote",
+        Simulation(_FORGOTTEN, "amnesia"),
+        "core/_consensus/election.py",
         "if not amnesia.may_vote(raft):",
         "if False:",
-        FORGOTTEN,
-        "amnesia",
     ),
-    Bug(
+    Mutant(
         "a recovering member campaigns",
-        "may_start_election",
+        Simulation(_FORGOTTEN, "amnesia"),
+        "core/_consensus/election.py",
         "not amnesia.may_vote(raft) or ",
         "",
-        FORGOTTEN,
-        "amnesia",
     ),
-    Bug(
+    Mutant(
         "a delayed reply of an earlier memory epoch counts",
-        "check_epoch",
+        SCRIPTS,
+        "core/_consensus/extensions/amnesia.py",
         "message.memory_epoch < known",
         "False",
-        (),
-        "amnesia",
     ),
-    Bug(
+    Mutant(
         "acknowledgements of an earlier memory epoch stay valid",
-        "check_epoch",
+        SCRIPTS,
+        "core/_consensus/extensions/amnesia.py",
         "progress.reset(min(progress.next_index, last))",
         "pass",
-        (),
-        "amnesia",
     ),
-    Bug(
+    Mutant(
         "a recovering member recovers immediately",
-        "finish_recovery",
+        Simulation(_FORGOTTEN, "amnesia"),
+        "core/_consensus/extensions/amnesia.py",
         "message.match_index >= raft.amnesia.goals[peer]",
         "True",
-        FORGOTTEN,
-        "amnesia",
     ),
-    Bug(
+    Mutant(
         "a member recovers before its leader has committed an entry of its own term",
-        "set_goal",
+        Simulation(_FORGOTTEN, "amnesia", first_seed=23),
+        "core/_consensus/extensions/amnesia.py",
         "max(raft.commit_index, leadership.term_start)",
         "raft.commit_index",
-        FORGOTTEN,
-        "amnesia",
-        first_seed=23,
     ),
-    Bug(
+    Mutant(
         "a member recovers at the first entry of the leader's term, whatever is committed",
-        "set_goal",
+        Simulation(_FORGOTTEN, "amnesia", first_seed=31),
+        "core/_consensus/extensions/amnesia.py",
         "max(raft.commit_index, leadership.term_start)",
         "leadership.term_start",
-        FORGOTTEN,
-        "amnesia",
-        first_seed=31,
     ),
-    Bug(
+    Mutant(
         "a member recovers at the commit index from before the leader knew of the crash",
-        "check_epoch",
+        SCRIPTS,
+        "core/_consensus/extensions/amnesia.py",
         "set_goal(raft, leadership, peer)",
         "pass",
-        (),
-        "amnesia",
     ),
-    Bug(
+    Mutant(
         "a Recovered message for an earlier memory epoch is accepted",
-        "on_recovered",
+        SCRIPTS,
+        "core/_consensus/extensions/amnesia.py",
         "message.memory_epoch == raft.amnesia.memory_epoch",
         "True",
-        (),
-        "amnesia",
     ),
-    Bug(
+    Mutant(
         "a new leader forgets the memory epochs of its peers",
-        "update_progress",
+        "test_the_memory_epoch_of_a_peer_is_still_known_in_the_next_term",
+        "core/_consensus/membership/changes.py",
         "amnesia.set_goal(",
         "raft.amnesia.memory_epochs.pop(peer, 0); amnesia.set_goal(",
-        (),
-        shown_by="test_the_memory_epoch_of_a_peer_is_still_known_in_the_next_term",
     ),
-    Bug(
+    Mutant(
         "a recovering member commits lost entries after a ForwardReply",
-        "on_forward_reply",
+        SCRIPTS,
+        "core/_consensus/follower.py",
         " and not raft.amnesia.recovering",
         "",
-        (),
-        "amnesia",
     ),
-    Bug(
+    Mutant(
         "a clean restart ends the recovery",
-        "own_incarnation",
+        Simulation(_FORGOTTEN, "amnesia"),
+        "core/_consensus/extensions/amnesia.py",
         "raft.amnesia.recovering,\n",
         "False,\n",
-        FORGOTTEN,
-        "amnesia",
     ),
-    Bug(
+    Mutant(
         "a recovering learner becomes a voter",
-        "caught_up",
+        SCRIPTS,
+        "core/_consensus/membership/changes.py",
         "learner not in raft.amnesia.recovering_members",
         "True",
-        (),
-        "amnesia",
     ),
-    Bug(
+    Mutant(
         "a crash loses term and vote",
-        "_apply_synced",
+        Simulation(_RESTARTED, "amnesia"),
+        "core/_journal/records.py",
         "restored.term, restored.voted_for = record.term, record.voted_for",
         "pass",
-        RESTARTED,
-        "amnesia",
     ),
-    Bug(
+    Mutant(
         "a crash loses a vote in a term that it does not lose",
-        "_apply_synced",
+        SCRIPTS,
+        "core/_journal/records.py",
         "record.term == restored.term and restored.voted_for is None",
         "False",
-        (),
-        "amnesia",
     ),
-    Bug(
+    Mutant(
         "a crash loses the memory epoch",
-        "_apply_synced",
+        Simulation(_RESTARTED, "amnesia"),
+        "core/_journal/records.py",
         "record.incarnation is not None",
         "False",
-        RESTARTED,
-        "amnesia",
     ),
-    Bug(
+    Mutant(
         "the first member loses the configuration with the others, and continues alone",
-        "on_start",
+        SCRIPTS,
+        "core/_consensus/extensions/amnesia.py",
         "raft.configuration_index == incarnation.configuration_index",
         "True",
-        (),
-        "amnesia",
     ),
-    Bug(
+    Mutant(
         "a configuration change is not a synced record",
-        "_next_write",
+        SCRIPTS,
+        "core/_consensus/raft.py",
         "pending.hard_state_changed or raft.configuration_index != pending.configuration_index",
         "pending.hard_state_changed",
-        (),
-        "amnesia",
     ),
-    Bug(
+    Mutant(
         "a single voter replicates to its first learners before its journal names them",
-        "was_alone",
+        SCRIPTS,
+        "core/_consensus/extensions/amnesia.py",
         "raft.configuration_index > raft.pending_writes.durable_index",
         "False",
-        (),
-        "amnesia",
     ),
-    Bug(
+    Mutant(
         "a recovering member loses the index of its latest configuration",
-        "own_incarnation",
+        SCRIPTS,
+        "core/_consensus/extensions/amnesia.py",
         "max(index, raft.amnesia.newest_configuration)",
         "index",
-        (),
-        "amnesia",
     ),
 )

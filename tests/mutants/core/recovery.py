@@ -1,9 +1,8 @@
-"""Bugs of the recovery from one survivor, and of generations; see `known_bugs`."""
+"""Bugs of the recovery from one survivor, and of generations."""
 
-from tests.mutants.core.known_bugs import Bug
+from tests.mutants.planting import Mutant, Simulation
 
-KEPT = ("forced new cluster",)
-APART = (
+_APART = (
     "leader completeness",
     "state machine safety",
     "log matching",
@@ -13,87 +12,78 @@ APART = (
     "progress",
 )
 
-RECOVERY_BUGS = (
-    Bug(
+MUTANTS = (
+    Mutant(
         "a recovery stays in the old generation",
-        "_plan",
+        Simulation(("forced new cluster",), "recovery"),
+        "core/recovery.py",
         "term = next_generation(restored.term)",
         "term = restored.term + 1",
-        KEPT,
-        "recovery",
     ),
-    Bug(
+    Mutant(
         "a recovery truncates uncommitted entries",
-        "_record",
+        Simulation(("forced new cluster",), "recovery"),
+        "core/recovery.py",
         "truncate_from=truncate_from,\n            entries=entries,",
-        "truncate_from=restored.commit_index + 1, "
-        "entries=(replace(entries[-1], index=restored.commit_index + 1),),",
-        KEPT,
-        "recovery",
+        (
+            "truncate_from=restored.commit_index + 1, entries=(replace(entries[-1], "
+            "index=restored.commit_index + 1),),"
+        ),
     ),
-    Bug(
+    Mutant(
         "a skipped command is applied when its client repeats it",
-        "_skipped",
+        "test_skipped_entries_are_applied_by_nobody_also_if_they_are_repeated",
+        "core/recovery.py",
         "kind=SKIPPED",
         'kind=NOOP, data=b""',
-        (),
-        shown_by="test_skipped_entries_are_applied_by_nobody_also_if_they_are_repeated",
     ),
-    Bug(
+    Mutant(
         "a recovery leaves no tombstones of the lost members",
-        "_plan",
+        Simulation(("configuration safety",), "recovery"),
+        "core/recovery.py",
         "tombstones=before.tombstones_with(gone)",
         "tombstones=before.tombstones",
-        ("configuration safety",),
-        "recovery",
     ),
-    Bug(
+    Mutant(
         "a recovery keeps the lost voters",
-        "_plan",
+        Simulation(("configuration safety",), "recovery"),
+        "core/recovery.py",
         "before.with_members([node_id], ())",
         "before",
-        ("configuration safety",),
-        "recovery",
     ),
-    Bug(
+    Mutant(
         "a removal notice from an older generation is accepted",
-        "_is_news",
+        Simulation(_APART, "recovery"),
+        "core/_consensus/membership/removal.py",
         "if theirs != ours:",
         "if False:",
-        APART,
-        "recovery",
     ),
-    Bug(
+    Mutant(
         "an old member continues with its log in the new generation",
-        "on_other_generation",
+        Simulation(_APART, "recovery"),
+        "core/_consensus/membership/removal.py",
         "if raft.term:",
         "if False:",
-        APART,
-        "recovery",
     ),
-    Bug(
+    Mutant(
         "an old member without a log continues in the new generation",
-        "on_other_generation",
+        Simulation(("linearizable reads",), "recovery"),
+        "core/_consensus/membership/removal.py",
         "if raft.term:",
         "if raft.log.last_index:",
-        ("linearizable reads",),
-        "recovery",
     ),
-    Bug(
+    Mutant(
         "a leader of an older generation removes a member of the new one",
-        "on_other_generation",
+        "test_a_leader_of_an_older_generation_is_notified_and_removes_nobody",
+        "core/_consensus/membership/removal.py",
         "if message.term < raft.term:",
         "if message.term < raft.term and isinstance(message, RequestVote):",
-        APART,
-        "recovery",
-        shown_by="test_a_leader_of_an_older_generation_is_notified_and_removes_nobody",
     ),
-    Bug(
+    Mutant(
         "a new member without a configuration removes the leader of an older generation",
-        "on_other_generation",
+        "test_a_new_member_without_a_configuration_removes_nobody",
+        "core/_consensus/membership/removal.py",
         "is_member and",
         "",
-        (),
-        shown_by="test_a_new_member_without_a_configuration_removes_nobody",
     ),
 )

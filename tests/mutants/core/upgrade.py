@@ -1,0 +1,141 @@
+"""Bugs of the marks, which record what commands did."""
+
+from tests.mutants.planting import Mutant, Simulation
+
+_LOST = ("acknowledged or refused", "progress")
+
+MUTANTS = (
+    Mutant(
+        "a member ignores the failures in a mark",
+        Simulation(_LOST, "upgrades"),
+        "core/_state_machine/evidence.py",
+        "if is_known and ",
+        "if False and ",
+    ),
+    Mutant(
+        "a member ignores the digest in a mark",
+        Simulation(_LOST, "upgrades"),
+        "core/_state_machine/evidence.py",
+        "if own == mark.digest:",
+        "if True:",
+    ),
+    Mutant(
+        "a member trusts its own replay of another runtime's unmarked commands",
+        Simulation(_LOST, "upgrades", first_seed=75),
+        "core/_state_machine/evidence.py",
+        "self.suspect_since = self.suspect_since or entry.index",
+        "pass",
+    ),
+    Mutant(
+        "a member reports its results before the leader agrees",
+        Simulation(_LOST, "upgrades"),
+        "core/_driver/requests/results.py",
+        "if not is_routine and not self._may_report(entry, first, outcomes):",
+        "if False:",
+    ),
+    Mutant(
+        "a member serves a read although a command has failed only there",
+        "test_a_read_without_digests_does_not_miss_a_write_that_has_failed_only_there",
+        "core/_driver/trust.py",
+        "if not evidence.failures:",
+        "if True:",
+    ),
+    Mutant(
+        "a queue trusts the outcomes of its own replay",
+        Simulation(_LOST, "upgrades"),
+        "core/_driver/requests/durable_queue.py",
+        "return are_final",
+        "return True",
+    ),
+    Mutant(
+        "a leader with another runtime is the author before its first mark",
+        "test_a_leader_that_never_marked_raises_no_doubt_in_the_earlier_runtime",
+        "core/_state_machine/evidence.py",
+        "Author(None) if is_pending else mark.author",
+        "mark.author",
+    ),
+    Mutant(
+        "a member takes the values in a snapshot for those of its own runtime",
+        "test_installing_the_leaders_library_does_not_confirm_the_values_in_a_snapshot",
+        "core/_state_machine/evidence.py",
+        "self.undecided_runtimes or ",
+        "",
+    ),
+    Mutant(
+        "a leader marks another runtime's values without their digest",
+        "test_values_that_a_leader_serves_from_its_earlier_library_survive_its_crash",
+        "core/_driver/trust.py",
+        "return has_inherited or foreign > appended",
+        "return False",
+    ),
+    Mutant(
+        "a member without a leader takes a snapshot of values that await their author",
+        "test_a_member_without_a_leader_keeps_the_log_of_unconfirmed_values",
+        "core/_driver/trust.py",
+        "self._noted().awaits_author or ",
+        "not self._noted() or ",
+    ),
+    Mutant(
+        "a member keeps the commands of two runtimes in its log",
+        "test_members_that_missed_a_change_of_library_replay_with_each_library_in_turn",
+        "core/_driver/state/snapshots.py",
+        "self._take_at(index, keeps_trailing=False)",
+        "pass",
+    ),
+    Mutant(
+        "a leader that names no runtime is taken to have its predecessor's",
+        "test_a_log_stays_replayable_if_the_new_librarys_leader_begins_its_term_in_doubt",
+        "core/_driver/trust.py",
+        "(mark := decode_mark(entry)):",
+        "(mark := decode_mark(entry)) and mark.author.runtime:",
+    ),
+    Mutant(
+        "a change of runtime stores a failure that no mark has recorded",
+        "test_a_failure_that_the_next_leader_overrules_does_not_replace_the_log",
+        "core/_driver/state/snapshots.py",
+        " or trust.last_failure",
+        "",
+    ),
+    Mutant(
+        "a leader vouches for an adopted state that is not durable",
+        "test_a_leader_marks_an_adopted_state_only_once_that_is_durable",
+        "core/_driver/trust.py",
+        "self._handle(Event.ADOPT)",
+        "self._handle(Event.ADOPT)\n        self._handle(Event.STORE)",
+    ),
+    Mutant(
+        "a leader with another runtime inherits values without marking their digest",
+        "test_a_leaders_first_mark_confirms_a_replay_of_another_librarys_commands",
+        "core/_driver/trust.py",
+        "has_inherited or ",
+        "",
+    ),
+    Mutant(
+        "a first mark confirms the commands after the last one that it covers",
+        "test_a_first_mark_leaves_the_commands_after_its_index_unconfirmed",
+        "core/_state_machine/evidence.py",
+        "last > self.foreign_change and ",
+        "False and ",
+    ),
+    Mutant(
+        "a deposed leader stops before its successor has its state",
+        "test_a_deposed_leader_stops_only_once_its_successor_has_its_last_commands",
+        "core/_driver/stopping.py",
+        "may_elect and ",
+        "False and ",
+    ),
+    Mutant(
+        "a follower stores unconfirmed values",
+        "test_a_busy_follower_with_another_library_stores_a_confirmed_snapshot",
+        "core/_driver/trust.py",
+        "return self._raft.leadership is None and self._is_foreign()",
+        "return False and self._raft.leadership is None and self._is_foreign()",
+    ),
+    Mutant(
+        "a held snapshot is stored before its mark",
+        "test_a_busy_follower_with_another_library_stores_a_confirmed_snapshot",
+        "core/_driver/state/snapshots.py",
+        "if not self._trust.confirms(held.claim):",
+        "if False:",
+    ),
+)
