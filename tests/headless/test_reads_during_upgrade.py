@@ -13,12 +13,17 @@ from tests.headless.processes import TIMEOUT, Cluster
 
 PROGRAM = """
 import asyncio, json, sys
+from contextlib import suppress
 from itertools import count
 from mailing import Mailing
+from wraft.core import RaftError
 from wraft.node import Client
 
-async def main(leader, follower, address, token, timeout):
-    writer, local = (Client(Mailing, data_directory=d, timeout=timeout) for d in (leader, follower))
+async def main(leader, follower, address, token, timeout, differs):
+    # While differing commands arrive, the follower has nothing to show, and only a token can move.
+    patience = 3.0 if differs else timeout
+    writer = Client(Mailing, data_directory=leader, timeout=timeout)
+    local = Client(Mailing, data_directory=follower, timeout=patience)
     remote = Client(Mailing, address, token, timeout=timeout)
     seen = []
 
@@ -36,27 +41,36 @@ async def main(leader, follower, address, token, timeout):
         seen.extend([await anext(watch), await anext(watch)])
         await watch.aclose()
 
+    async def use_locally():
+        async with local:
+            await use(local)
+
     async def run(*command):
         process = await asyncio.create_subprocess_exec(
-            sys.executable, "-m", "wraft", *command, "--data", follower, f"--timeout={timeout}",
+            sys.executable, "-m", "wraft", *command, "--data", follower, f"--timeout={patience}",
             stdout=asyncio.subprocess.PIPE,
         )
         output, _ = await process.communicate()
-        assert process.returncode == 0
-        return json.loads(output)
+        if process.returncode:
+            raise RaftError(command)
+        answer = json.loads(output)
+        seen.append(answer["members"] if command == ("state",) else answer)
 
-    async with writer, local, remote:
+    async with writer, remote:
         is_writing = asyncio.Event()
         writing = asyncio.create_task(write())
         await is_writing.wait()
-        await asyncio.gather(use(local), use(remote))
-        seen.append((await run("state"))["members"])
-        seen.append(await run("query", '{"type": "last"}'))
+        others = (use_locally(), run("state"), run("query", "last"))
+        tasks = [asyncio.create_task(other) for other in others]
+        await use(remote)
+        for task in tasks:
+            with suppress(*[RaftError] * differs):
+                await task
         assert not writing.done()
         writing.cancel()
     print(json.dumps(seen))
 
-asyncio.run(main(*sys.argv[1:5], float(sys.argv[5])))
+asyncio.run(main(*sys.argv[1:5], float(sys.argv[5]), sys.argv[6] != "harmless"))
 """
 
 
@@ -69,7 +83,7 @@ def test_reads_at_a_follower_with_other_libraries_are_right_under_load(
     assert propose(leader, "fill", size=1_000_000).code == 0
     places = (leader.directory, follower.directory, servers.address_of(follower), servers.token)
     output = subprocess.check_output(
-        [sys.executable, "-c", PROGRAM, *places, str(TIMEOUT)],
+        [sys.executable, "-c", PROGRAM, *places, str(TIMEOUT), library],
         cwd=deployment.program,
         env=os.environ | deployment.environment("lenient"),
     )

@@ -292,7 +292,9 @@ def test_a_rolling_upgrade_that_changes_no_command_locks_nobody_out(
 
 @pytest.mark.nightly
 @pytest.mark.timeout(900)
-def test_members_of_the_released_version_lead_and_follow(deployment: Deployment, servers: Cluster) -> None:
+def test_members_of_the_released_version_lead_and_follow(
+    deployment: Deployment, servers: Cluster
+) -> None:
     old = old_version()
     members = deployment.start_three(servers, "lenient lenient lenient")
     members[2].stop()

@@ -260,6 +260,7 @@ def test_a_release_of_the_given_site_survives_a_discard(project: Project) -> Non
         ({"# more": migrate("import time; t = time; t.time()")}, "uses the module time"),
         ({"# more": migrate("import os; o = os; o.times()")}, "state.py:18 reads the clock"),
         ({"# more": migrate("import os; o = os; o.urandom(1)")}, "uses random numbers"),
+        ({"# more": migrate("import os; o = os; 'xy' in repr(data) and o.urandom(1)")}, "random"),
         ({"# more": migrate(EACH_ITEM + 'item["title"] = "".join({"a", "b"})')}, "order of a set"),
         ({"float |": "int |"}, "Expected `int | null`, got `float`"),
         ({"float | None = None": "float = 0.0"}, "got `None`"),
