@@ -33,14 +33,13 @@ class ApplyStage:
     def apply(self, out: Output, now: float) -> None:
         """Apply a step's snapshot and entries."""
         parts, raft, health = self._parts, self._raft, self._health
-        programs = self._machine.programs
-        entries = out.apply
-        needs_review = out.install is not None
+        entries, programs, needs_review = out.apply, self._machine.programs, False
         if out.install is not None:
+            needs_review = True
             parts.applier.install(out.install)
             parts.rounds.on_installed()
             self._pump.keep_alive()
-        if 0 < parts.rounds.stop_at <= raft.applied_index:
+        if parts.rounds.stop_at and parts.rounds.stop_at <= raft.applied_index:
             needs_review = True
             entries = self._apply_until_digest(out)
         if health.blocked is None and parts.applier.apply(entries, out.proposers):
@@ -58,8 +57,11 @@ class ApplyStage:
             if not (needs_review and _are_later_noops(out.apply, leadership.term_start)):
                 parts.rounds.on_change(now)
         compaction = parts.journal.compaction
-        is_wanted = compaction.is_requested or parts.snapshots.phase is not _READY
-        if (is_wanted or compaction.is_due(raft.applied_index)) and self._pump.error is None:
+        if (
+            compaction.is_requested
+            or parts.snapshots.phase is not _READY
+            or compaction.is_due(raft.applied_index)
+        ) and self._pump.error is None:
             parts.snapshots.on_due()
             self._ask_for_round()
         if programs.active.sized is not None:

@@ -72,10 +72,11 @@ class Driver:
 
     # For speed, as in `RaftState`.
     __slots__ = (
-        "_log_clock", "_now", "_pumped", "_results", "_stage", "_timers", "_wall_clocks", "audit",
-        "clock", "current_thread", "deadline", "error", "error_type", "health", "inbox",
-        "is_pumping", "is_routine", "journal", "keeper_limit", "machine", "parts", "peers", "ports",
-        "raft", "requests", "thread", "trust",
+        "_applying", "_log_clock", "_now", "_proposals", "_pumped", "_queue",
+        "_reads", "_results", "_stage", "_throttle", "_timers", "_wall_clocks", "audit", "clock",
+        "current_thread", "deadline", "error", "error_type", "health", "inbox", "is_pumping",
+        "is_routine", "journal", "keeper_limit", "machine", "parts", "peers", "ports", "raft",
+        "requests", "thread", "trust",
     )  # fmt: skip
 
     def __init__(self, member: Member, ports: Ports) -> None:
@@ -93,6 +94,7 @@ class Driver:
         self._now = 0.0
         """The time of the current step. Reading the clock costs as much as adding a proposal."""
         self.raft, self.machine, self.trust = member.raft, member.machine, member.trust
+        self._applying = member.machine.observers.applying
         self.ports = ports
         self.parts = parts = Parts(member, ports, self)
         self._stage = ApplyStage(member, parts, self)
@@ -103,6 +105,8 @@ class Driver:
         self.journal, self.audit, self.keeper_limit = parts.journal, parts.audit, parts.keeper_limit
         self._pumped, self._timers, self._results = ports.pumped, parts.timers, parts.results
         self._log_clock, self._wall_clocks = parts.log_clock, parts.wall_clocks
+        self._proposals, self._reads = parts.requests.proposals, parts.requests.reads
+        self._queue, self._throttle = parts.requests.queue, parts.requests.throttle
 
     # --- inputs --------------------------------------------------------------------------------
 
@@ -133,7 +137,7 @@ class Driver:
             self.require_serving()
         if len(self.inbox) >= MAX_PENDING:
             raise Overloaded("inputs", MAX_PENDING)
-        proposals = self.requests.proposals
+        proposals = self._proposals
         if self.is_pumping:  # The running pump will take it in another step.
             return proposals.add(command, self._now, timeout, done)
         now = self.clock()
@@ -155,7 +159,7 @@ class Driver:
         self.require_serving()
         if len(self.inbox) >= MAX_PENDING:
             raise Overloaded("inputs", MAX_PENDING)
-        proposals = self.requests.proposals
+        proposals = self._proposals
         now = self.clock()
         requests = proposals.add_many(commands, now, timeout, done, sender=sender)
         if proposals.is_ready():
@@ -164,7 +168,7 @@ class Driver:
 
     def propose_queued(self) -> None:
         """Propose what was added to the queue, unless an earlier batch is in flight."""
-        self.inbox.extend(self.requests.queue.take(self.clock(), self.raft))
+        self.inbox.extend(self._queue.take(self.clock(), self.raft))
         self.pump()
 
     def read(self, timeout: float, done: ReadDone, on_copy: OnCopy | None = None) -> PendingRead:
@@ -182,8 +186,8 @@ class Driver:
         if reason := self.trust.why_no_reads():
             raise StateFailed(reason)
         now = self.clock()
-        read = self.requests.reads.add(done, now, timeout, on_copy)
-        if len(self.requests.reads) == 1:
+        read = self._reads.add(done, now, timeout, on_copy)
+        if len(self._reads) == 1:
             self.pump()
         else:
             self.schedule_step(now)
@@ -277,12 +281,12 @@ class Driver:
             self.leave_routine()
             self._timers.run(now, self.enqueue)
             now = self._now = max(now, self.raft.now)  # A digest may have kept this member busy.
-        proposals = self.requests.proposals
+        proposals = self._proposals
         steps = 0
         while self.error is None:  # A callback may halt the member.
             inputs = self.inbox
-            if self.requests.reads.is_ready:
-                inputs.append(self.requests.reads.take(now))
+            if self._reads.is_ready:
+                inputs.append(self._reads.take(now))
             if proposals.waiting and proposals.is_ready():
                 inputs.append(proposals.take(now, self.machine.sessions.command_count))
             if not inputs and (steps or not tick):
@@ -297,16 +301,15 @@ class Driver:
             self._step(inputs, now)
 
     def _step(self, inputs: list[Input], now: float) -> None:
-        throttle = self.requests.throttle
         # A member that applies nothing would never open the window again.
-        if throttle.window and self.raft.leader and self.health.blocked is None:
-            inputs = throttle.admit(inputs, now)
+        if self._throttle.window and self.raft.leader and self.health.blocked is None:
+            inputs = self._throttle.admit(inputs, now)
             if self.error is not None:
                 return  # Rejections run callbacks too.
         if write := self.journal.unreported_write:
             inputs.insert(0, Persisted(write))
             self.journal.unreported_write = 0
-        time = self._log_clock.stamp(now)
+        time = self._log_clock.stamp(now)  # It may start to hold the inputs.
         if self._wall_clocks.is_holding:
             inputs = self._wall_clocks.admit(inputs)
         out = self.raft.step(now, inputs, time)
@@ -340,8 +343,8 @@ class Driver:
             self.requests.on_answers(out.answers)
         if out.reads:
             self._results.on_reads(out.reads)
-        if self.requests.queue.commands:
-            self.inbox += self.requests.queue.take(self._now, self.raft)
+        if self._queue.commands:
+            self.inbox += self._queue.take(self._now, self.raft)
 
     def _execute_with_changes(self, out: Output) -> None:
         """Execute the output of a step in which anything may have changed."""
@@ -376,12 +379,14 @@ class Driver:
         """Send a heartbeat if one is due. See `Observers.on_progress`."""
         if self.error is not None:  # The state of a stopped member can still be checked or copied.
             return False
-        self.machine.observers.applying[PROGRESS_COUNT] += 1
+        self._applying[PROGRESS_COUNT] += 1
         now = self.clock()
-        busy_for, interval = now - self.raft.now, self.raft.config.heartbeat_interval
-        if busy_for >= interval:
+        busy_for = now - self.raft.now
+        if busy_for * _RUNS_PER_COMMAND < self.raft.config.heartbeat_interval:
+            return False
+        if busy_for >= self.raft.config.heartbeat_interval:
             self.peers.outbox.send_when_durable(busy.keep_alive(self.raft, now))
-        return busy_for * _RUNS_PER_COMMAND >= interval
+        return True
 
     def on_written(self, write: Write | Checkpoint | None, error: Exception | None) -> None:
         """Handle the storage's answer to a write."""
@@ -441,7 +446,7 @@ class Driver:
         # If this write fails, only a peer can stop the next start.
         incarnation = replace(own_incarnation(raft), superseded=True)
         self.journal.write_incarnation(raft.term, raft.voted_for, incarnation)
-        self.requests.queue.on_superseded()
+        self._queue.on_superseded()
         error = Superseded()
         _log.error("member %s: %s", raft.node_id, error)
         self.halt(error)

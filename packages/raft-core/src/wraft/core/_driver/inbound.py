@@ -65,8 +65,8 @@ def deliver(driver: Driver, peer: NodeId, payload: bytes) -> None:
                 driver.pump()
                 return
         message: Any = decode_any_message(payload, len(header))
-        if (term := getattr(message, "term", 0)) > driver.raft.term:
-            driver.peers.headers.check_term(peer, term)
+        if getattr(message, "term", 0) > driver.raft.term:
+            driver.peers.headers.check_term(peer, message.term)
     except (MalformedMessage, UnsupportedVersion) as error:
         _drop(driver, peer, error)
         return

@@ -259,7 +259,7 @@ class Trust:
     def review(self) -> None:
         """Draw the conclusions. Call this between entries, after a mark, a term or a new state."""
         raft, health, evidence = self._raft, self.health, self._machine.evidence
-        if not self.suspect_since and Standing.SOUND not in self.standing:
+        if Standing.SOUND not in self.standing and not evidence.suspect_since:
             self._handle(Event.CONFIRM)
         health.vouches = (
             raft.leadership is not None

@@ -200,17 +200,16 @@ class Compaction:
 
     def is_due(self, applied_index: Index) -> bool:
         """Whether to take a snapshot of the state at `applied_index`."""
-        entries = applied_index - self.snapshot_index
-        if entries <= 0:
-            return False
         grown = self._record_bytes - self._postponed_at
-        return (
-            (entries >= self._max_entries and not self._postponed_at)
+        if (
+            (applied_index - self.snapshot_index >= self._max_entries and not self._postponed_at)
             or grown >= self._max_bytes
-            or (self.keeper_limit > 0 and grown >= max(SNAPSHOT_BYTES, self.keeper_limit // 2))
+            or (self.keeper_limit and grown >= max(SNAPSHOT_BYTES, self.keeper_limit // 2))
             or self.is_slow
             or (self._storage is not None and self._needs_space(self._storage, grown))
-        )
+        ):
+            return applied_index > self.snapshot_index
+        return False
 
     def resume(self) -> None:
         """Note that the result of `take_snapshot` was discarded, so that another one is due."""

@@ -113,7 +113,7 @@ class LogClock(Timed):
     def on_applied(self, now: float) -> None:
         """Catch up with the state's time and timers."""
         timeline = self._machine.timeline
-        if timeline.now > self._extrapolate(now) and not self.is_set_back:
+        if timeline.now and timeline.now > self._extrapolate(now) and not self.is_set_back:
             self._latest = timeline.now
             self._latest_at = now
         self.deadline = inf

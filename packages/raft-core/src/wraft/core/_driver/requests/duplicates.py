@@ -17,11 +17,11 @@ def known_outcomes(data: bytes, machine: StateMachine, trust: Trust) -> list[Out
     :raises UnsupportedVersion: this version cannot decode a command
     """
     batch = decode_session_commands(data)
-    known = machine.sessions.find_outcomes(batch)
-    outcomes = [outcome for outcome in known.values() if outcome.status != EXPIRED]
-    is_applied = len(outcomes) == len(batch.commands)
-    if is_applied and trust.may_repeat(trust.last_change, outcomes, needs_leader=True):
-        return outcomes
+    if (known := machine.sessions.find_outcomes(batch)) or not batch.commands:
+        outcomes = [outcome for outcome in known.values() if outcome.status != EXPIRED]
+        is_applied = len(outcomes) == len(batch.commands)
+        if is_applied and trust.may_repeat(trust.last_change, outcomes, needs_leader=True):
+            return outcomes
     if machine.programs.release is None and not trust.health.missing_release:
         machine.programs.decode_batch(batch)
     return None
