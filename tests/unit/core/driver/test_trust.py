@@ -5,8 +5,9 @@ from pathlib import Path
 
 import pytest
 
+from tools.harness.repository import ROOT
 from wraft.core import _driver
-from wraft.core._driver.trust import GOOD_STANDING, TRANSITIONS, WITHDRAWS, Event, Standing
+from wraft.core._driver.trust import GOOD_STANDING, TRANSITIONS, WITHDRAWS, Event, Right, Standing
 from wraft.core._state_machine import Evidence
 from wraft.core.errors import InvariantBroken
 
@@ -51,3 +52,12 @@ def test_evidence_whose_indexes_are_out_of_order_is_invalid(fields):
     Evidence().validate()
     with pytest.raises(InvariantBroken):
         Evidence(**fields).validate()
+
+
+def test_the_architecture_page_lists_what_each_state_leaves():
+    page = (ROOT / "docs/project/architecture.md").read_text("utf-8")
+    rows = re.findall(r"^\| `([A-Z_]+)` \|.*\|(.*)\|$", page, re.MULTILINE)
+    assert {name: re.findall(r"\w+", rights) for name, rights in rows} == {
+        state.name: [right.name.lower() for right in Right if right not in withdrawn]
+        for state, withdrawn in WITHDRAWS.items()
+    }
