@@ -268,12 +268,14 @@ def test_the_result_of_a_request_keeps_every_field(name, kind):
 
 def test_every_kind_of_frame_has_a_sample():
     earlier = [bytes.fromhex(form["hex"]) for form in kept("messages.json")]
+    earlier += map(bytes.fromhex, kept("time-set-back.json")["messages"])
+    later = requests.decode_request(bytes.fromhex(kept("time-set-back.json")["request"]))
     for union, values in (
         (raft.AnyMessage, [*MESSAGES, *map(codec.decode_any_message, earlier)]),
         (keeper.MemberFrame, TO_KEEPER),
         (keeper.KeeperFrame, FROM_KEEPER),
         (client.FromClient, FROM_CLIENT),
         (client.FromMember, TO_CLIENT),
-        (requests.AnyRequest, REQUESTS),
+        (requests.AnyRequest, [*REQUESTS, later]),
     ):
         assert set(get_args(union)) == set(map(type, values))

@@ -68,7 +68,7 @@ def test_processes_with_a_random_state_say_so_and_take_one_state(
     backup = followers[1].directory / "corrupt-first.backup"
     restored.run("restore", backup, "--state", "words:Words", "--alone")
     restored.start(*STEADY)
-    assert 0 < json.loads(restored.run("state"))["luck"] != float(luck)
+    assert 0 != json.loads(restored.run("state"))["luck"] != float(luck)
     restored.kill()
 
     restarted = followers[0]

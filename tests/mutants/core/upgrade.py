@@ -6,6 +6,20 @@ _LOST = ("acknowledged or refused", "progress")
 
 MUTANTS = (
     Mutant(
+        "a follower with other libraries words a refusal itself",
+        "test_a_follower_asks_again_for_the_leaders_words_if_they_were_lost",
+        "core/_driver/trust.py",
+        "return any(outcome.status != APPLIED or has_value(outcome) for outcome in outcomes)",
+        "return False",
+    ),
+    Mutant(
+        "a follower with other libraries reads a state that nobody has confirmed",
+        Simulation(("linearizable reads", *_LOST), "upgrades"),
+        "core/_driver/trust.py",
+        "return evidence.undecided <= evidence.marked and not evidence.foreign_change",
+        "return True",
+    ),
+    Mutant(
         "a member ignores the failures in a mark",
         Simulation(_LOST, "upgrades"),
         "core/_state_machine/evidence.py",

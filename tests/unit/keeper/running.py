@@ -16,7 +16,6 @@ from wraft.core import Config, Context, Node
 from wraft.core.memory import MemoryStorage
 from wraft.introducer import Server
 from wraft.keeper import Limits
-from wraft.keeper._stored_copy import StoredCopy
 from wraft.transport.common import Kind, new_key
 from wraft.transport.keeper.frames import Rejection
 from wraft.transport.keeper.native import NativeKeeperTransport
@@ -58,10 +57,9 @@ async def last_refusal(client: KeeperClient) -> Rejection:
 
 
 def ignore_limits(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Make members behave like those of a version that does not observe a keeper's limit."""
-    answer = StoredCopy.answer
+    """Let a copy fill up: leaders do not observe a keeper's limit, and its reserve is small."""
     monkeypatch.setattr(NativeKeeperTransport, "observe_limits", lambda *_: None)
-    monkeypatch.setattr(StoredCopy, "answer", lambda *arguments, **_: answer(*arguments))
+    monkeypatch.setattr("wraft.keeper._stored_copy.SMALLEST_RESERVE", 0)
 
 
 class Text:

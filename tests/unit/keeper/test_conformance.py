@@ -60,7 +60,8 @@ def size_of(model: MemoryKeeperStorage) -> int:
 
 
 def check_same(copy: StoredCopy, model: MemoryKeeperStorage) -> None:
-    assert (copy.state, copy.used_bytes + copy.incoming_bytes) == (model.state, size_of(model))
+    state = replace(copy.state, size_limit=0, granted_bytes=0)  # The model has no limit.
+    assert (state, copy.used_bytes + copy.incoming_bytes) == (model.state, size_of(model))
     first = model.state.base_index + 1
     assert [*copy.entries_from(first)] == [*model.entries_from(first)]
     for name, chunks in model.chunks.items():

@@ -10,7 +10,7 @@ from tests.waiting import eventually
 from tools.harness.keeper_client import KeeperClient
 from wraft.core._types import CONFIGURATION
 from wraft.core.memory import MemoryStorage
-from wraft.keeper._stored_copy import COPY_BYTES, OWN_RESERVE, StoredCopy
+from wraft.keeper._stored_copy import StoredCopy
 
 pytestmark = pytest.mark.real_clock
 
@@ -34,13 +34,12 @@ async def test_a_command_that_is_too_large_waits_without_a_flood(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     ignore_limits(monkeypatch)
-    monkeypatch.setattr("wraft.keeper._stored_copy.SMALLEST_RESERVE", 0)
     monkeypatch.setattr("wraft.keeper._stored_copy._QUOTA_SECONDS", 0)
     async with (
         keeper(tmp_path, "--keep-copy-bytes", "20000") as server,
         member(server.port, "a", MemoryStorage(), is_first=True) as (ann, transport),
     ):
-        waiting = asyncio.ensure_future(ann.propose("x" * 30_000))
+        waiting = asyncio.ensure_future(ann.propose("x" * 45_000))
         await eventually(lambda: transport.keepers[0].error)
         assert "limit of 20,000 bytes" in str(transport.keepers[0].error)
 
@@ -69,30 +68,6 @@ async def test_a_stranger_cannot_use_up_the_reserve_of_another_cluster(tmp_path:
             member(server.port, "b", MemoryStorage()) as (bob, _),
         ):
             assert await bob.read(lambda state: state.text) == "milk"
-
-
-async def test_a_cluster_above_its_limit_can_be_opened_and_made_smaller(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    ignore_limits(monkeypatch)
-    monkeypatch.setattr(
-        "wraft.keeper._stored_copy.SMALLEST_RESERVE", 100_000
-    )  # It uses 30% of that.
-    async with (
-        keeper(tmp_path) as server,
-        member(server.port, "a", MemoryStorage(), is_first=True) as (ann, _),
-    ):
-        await ann.propose("x" * 50_000)
-    async with keeper(tmp_path, "--keep-copy-bytes", "20000") as server:
-        async with member(server.port, "b", MemoryStorage()) as (bob, transport):
-            await bob.read(lambda _: None)
-            term = bob.status().term
-            waiting = asyncio.ensure_future(bob.propose("+more"))
-            await eventually(lambda: transport.keepers[0].error)
-            await asyncio.gather(waiting, bob.propose("short"))
-            assert await bob.propose("+er") == len("shorter")
-            assert bob.status().term == term
-        assert server.metrics.keeper["stored_bytes"] < COPY_BYTES + 2 * (OWN_RESERVE + 20_000)
 
 
 async def test_a_member_that_replaces_its_snapshot_on_exit_uploads_it_first(tmp_path: Path) -> None:

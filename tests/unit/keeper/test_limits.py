@@ -29,6 +29,7 @@ from wraft.core._wire.messages import (
     VoteReply,
 )
 from wraft.keeper import _group_commit as group_commit
+from wraft.keeper._stored_copy import OWN_RESERVE
 from wraft.transport.keeper.frames import SEAL_BYTES, Copy, Create, Delete, Ping, Raft, Rejection
 
 pytestmark = pytest.mark.real_clock
@@ -51,7 +52,7 @@ async def upload(client: KeeperClient, size: int) -> int:
     return (await client.ask(Ping())).used_bytes
 
 
-async def test_claiming_to_observe_the_limit_does_not_let_a_copy_grow_step_by_step(
+async def test_a_leader_cannot_make_a_copy_grow_step_by_step(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("wraft.keeper._stored_copy.SMALLEST_RESERVE", 0)
@@ -69,22 +70,29 @@ async def test_claiming_to_observe_the_limit_does_not_let_a_copy_grow_step_by_st
 
 
 @pytest.mark.parametrize(
-    "option, reason, sentence",
+    "option, size, reason, sentence",
     [
-        ("copy-bytes=10000", "quota", "limit of 10,000 bytes"),
-        ("total-bytes=90000", "full", "is full"),
+        ("copy-bytes=6000", 1500, "quota", "limit of 6,000 bytes"),
+        ("total-bytes=90000", 1500 + OWN_RESERVE // 4, "full", "is full"),
     ],
 )
 async def test_without_space_members_still_read_elect_and_shrink(
-    option: str, reason: str, sentence: str, location: str
+    *,
+    option: str,
+    size: int,
+    reason: str,
+    sentence: str,
+    location: str,
+    monkeypatch: pytest.MonkeyPatch,
 ) -> None:
+    monkeypatch.setattr("wraft.keeper._stored_copy.SMALLEST_RESERVE", 0)
     async with (
         keeper(location, f"--keep-{option}") as server,
         KeeperClient(server.port) as ann,
     ):
         await ann.enter()
         await ann.append(bytes(9000))
-        refusal = await refusal_of(ann, bytes(1500))
+        refusal = await refusal_of(ann, bytes(size))
         assert refusal.reason == reason
         assert sentence in refusal.message
         assert await ann.read() == [bytes(9000)]
@@ -98,7 +106,8 @@ async def test_without_space_members_still_read_elect_and_shrink(
         await ann.append(bytes(1000))
 
 
-async def test_the_reserve_has_an_end(tmp_path: Path) -> None:
+async def test_the_reserve_has_an_end(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("wraft.keeper._stored_copy.SMALLEST_RESERVE", 1 << 18)
     async with (
         keeper(tmp_path, "--keep-copy-bytes", "10000") as server,
         KeeperClient(server.port) as ann,
@@ -110,14 +119,16 @@ async def test_the_reserve_has_an_end(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    "option, size", [("--keep-copy-bytes=10000", 100_000), ("--keep-total-bytes=70000", 3000)]
+    "option, stored, size",
+    [("--keep-copy-bytes=10000", 900_000, 100_000), ("--keep-total-bytes=70000", 15_000, 3000)],
 )
 async def test_commands_of_earlier_leaders_leave_space_for_the_next_one(
-    tmp_path: Path, option: str, size: int
+    tmp_path: Path, option: str, stored: int, size: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    monkeypatch.setattr("wraft.keeper._stored_copy.SMALLEST_RESERVE", 1 << 18)
     async with keeper(tmp_path, option) as server, KeeperClient(server.port) as ann:
         await ann.enter()
-        await ann.append(bytes(5 * size), kind=CONFIGURATION)
+        await ann.append(bytes(stored), kind=CONFIGURATION)
         await ann.post(replace(ann.next_entries([bytes(size)]), term=2))
         await ann.expect(Rejection)
         ann.term = 2
@@ -139,9 +150,12 @@ async def test_a_removal_deletes_a_copy_unless_it_is_late_or_by_a_forcing(tmp_pa
         assert (await ann.expect(Copy)).keeper_id is None
 
 
-async def test_a_snapshot_that_is_too_large_does_not_keep_a_smaller_one_out(tmp_path: Path) -> None:
+async def test_a_snapshot_that_is_too_large_does_not_keep_a_smaller_one_out(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("wraft.keeper._stored_copy.SMALLEST_RESERVE", 0)
     async with (
-        keeper(tmp_path, "--keep-copy-bytes", "10000") as server,
+        keeper(tmp_path, "--keep-copy-bytes", "6000") as server,
         KeeperClient(server.port) as ann,
     ):
         await ann.enter()
@@ -153,7 +167,7 @@ async def test_a_snapshot_that_is_too_large_does_not_keep_a_smaller_one_out(tmp_
         assert await upload(ann, 100) < 400
 
 
-async def test_a_disk_that_is_nearly_full_takes_no_new_copy_and_no_command(
+async def test_a_disk_that_is_nearly_full_takes_no_new_copy_and_only_small_commands(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async with (
@@ -164,11 +178,11 @@ async def test_a_disk_that_is_nearly_full_takes_no_new_copy_and_no_command(
         await ann.enter()
         with monkeypatch.context() as patch:
             patch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=50_000_000))
-            assert (await refusal_of(ann, b"milk")).reason == "full"
+            assert (await refusal_of(ann, bytes(OWN_RESERVE // 4))).reason == "full"
             with pytest.raises(AssertionError, match="is full"):
                 await other.enter()
             await ann.append(b"", kind=NOOP)
-        await ann.append(b"milk")
+        await ann.append(bytes(OWN_RESERVE // 4))
 
 
 async def test_an_address_starts_only_so_many_copies(tmp_path: Path) -> None:

@@ -85,6 +85,20 @@ def test_a_follower_reports_the_value_that_the_leader_has_answered(script):
     assert script.follower.position(script.store(script.follower, DISPUTED)) == DISPUTED
 
 
+@pytest.mark.parametrize("key, expected", [(REFUSED, str(REFUSED).encode()), (DISPUTED, None)])
+def test_a_follower_asks_again_for_the_leaders_words_if_they_were_lost(
+    script, monkeypatch, key, expected
+):
+    script.restart(LIBRARIES["other values"], script.follower)
+    results, replies = type(script.leader.driver.parts.results), []
+    with monkeypatch.context() as patch:
+        patch.setattr(results, "send", lambda self: self._remote.clear())
+        script.follower.submit(key, replies.append)
+        script.run(0.3)
+    script.run(5.0, lambda: replies)
+    assert expected in replies[0].data if expected else script.follower.position(replies[0]) == key
+
+
 def test_a_read_does_not_miss_a_write_that_has_failed_only_at_that_member(script):
     script.restart(LIBRARIES["stricter"], script.follower)
     script.store(script.leader, DISPUTED)

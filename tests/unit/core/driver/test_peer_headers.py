@@ -1,5 +1,7 @@
 """What a running member does with the headers of its peers."""
 
+from functools import partial
+
 from msgspec.structs import replace
 
 from tests.unit.core.rig import Rig, command
@@ -8,6 +10,7 @@ from wraft.core import Config
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.effects import PeersChanged
 from wraft.core._driver import inbound
+from wraft.core._driver.peers.versions import OWN_VERSION
 from wraft.core._wire.codec import decode_header, encode_message
 from wraft.core._wire.messages import (
     AppendEntries,
@@ -18,6 +21,8 @@ from wraft.core._wire.messages import (
     VoteReply,
 )
 from wraft.core.status import OtherCluster
+
+greeting = partial(Greeting, version=OWN_VERSION)
 
 
 def clustered(*, config: Config | None = None) -> Rig:
@@ -31,7 +36,7 @@ def test_messages_of_another_cluster_are_ignored_and_answered_with_a_greeting() 
     rig.deliver("b", append(9, 1, 1), Header("c2"))
     assert rig.raft.term == 1
     assert rig.raft.leader is None
-    assert rig.to("b") == [Greeting(3, rig.raft.commit_index)]
+    assert rig.to("b") == [greeting(3, rig.raft.commit_index)]
     assert rig.driver.peers.dropped.count == 1
 
 
@@ -39,7 +44,7 @@ def test_a_greeting_says_what_the_other_cluster_has() -> None:
     rig = clustered()
     rig.deliver("b", Greeting(5, 99), Header("c2"))
     assert rig.driver.peers.headers.other_clusters == {"b": OtherCluster("c2", 5, 99)}
-    assert rig.to("b") == [Greeting(3, 0)], "the peer may not know yet that this cluster exists"
+    assert rig.to("b") == [greeting(3, 0)], "the peer may not know yet that this cluster exists"
     rig.deliver("b", Greeting(5, 99), Header("c2"))
     assert rig.to("b") == [], "two greetings must not follow each other forever"
     rig.driver.put(PeersChanged(frozenset("c")))
@@ -58,7 +63,7 @@ def test_another_cluster_is_told_what_this_one_has_but_not_all_the_time() -> Non
     rig.wait(rig.config.election_timeout / 2)
     rig.accept()
     rig.wait(rig.config.election_timeout / 2)
-    assert rig.to("x") == [Greeting(3, rig.raft.commit_index)]
+    assert rig.to("x") == [greeting(3, rig.raft.commit_index)]
 
 
 def test_all_peers_are_told_a_new_header() -> None:
@@ -67,7 +72,7 @@ def test_all_peers_are_told_a_new_header() -> None:
     rig.driver.put(PeersChanged(frozenset("bc")))
     entry = configured(1, 1, replace(Configuration.of("abc"), cluster="c1"))
     rig.deliver("b", AppendEntries(1, 0, 0, 0, (entry,)), Header("c1"))
-    assert rig.to("c") == [Greeting(0, 0), Greeting(3, 0)]
+    assert rig.to("c") == [greeting(0, 0), greeting(3, 0)]
     assert decode_header(rig.payloads[-1]) == Header("c1", release=1)
 
 
@@ -84,7 +89,7 @@ def test_members_of_the_same_cluster_and_new_members_are_heard() -> None:
 def test_new_peers_are_greeted_with_the_header_of_this_member() -> None:
     rig = clustered()
     rig.driver.put(PeersChanged(frozenset("bc")))
-    assert rig.to("b") == rig.to("c") == [Greeting(3, 0)]
+    assert rig.to("b") == rig.to("c") == [greeting(3, 0)]
     assert decode_header(rig.payloads[-1]) == Header("c1", release=1)
     rig.driver.put(PeersChanged(frozenset("bcd")))
     assert rig.to("b") == []

@@ -7,7 +7,7 @@ import pytest
 
 from tools.harness.repository import ROOT
 from wraft.core import _driver
-from wraft.core._driver.trust import GOOD_STANDING, TRANSITIONS, WITHDRAWS, Event, Right, Standing
+from wraft.core._driver.trust import GOOD_STANDING, LEAVES, TRANSITIONS, Event, Right, Standing
 from wraft.core._state_machine import Evidence
 from wraft.core.errors import InvariantBroken
 
@@ -25,7 +25,7 @@ def reachable_from(state):
 def test_each_state_has_a_way_in_and_a_way_out(state):
     (good,) = reachable_from(state) & GOOD_STANDING
     assert state in reachable_from(good)
-    assert (state is good) is (state not in WITHDRAWS)
+    assert (state is good) is (state not in LEAVES)
 
 
 def test_each_event_changes_something():
@@ -58,6 +58,6 @@ def test_the_architecture_page_lists_what_each_state_leaves():
     page = (ROOT / "docs/project/architecture.md").read_text("utf-8")
     rows = re.findall(r"^\| `([A-Z_]+)` \|.*\|(.*)\|$", page, re.MULTILINE)
     assert {name: re.findall(r"\w+", rights) for name, rights in rows} == {
-        state.name: [right.name.lower() for right in Right if right not in withdrawn]
-        for state, withdrawn in WITHDRAWS.items()
+        state.name: [right.name.lower() for right in Right if right in left]
+        for state, left in LEAVES.items()
     }

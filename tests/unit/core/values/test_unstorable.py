@@ -10,8 +10,8 @@ import msgspec
 import pytest
 from msgspec import Meta, Struct, inspect
 
-from tests.unit.core.rig import Rig
-from wraft.core import Context, command
+from tests.keyvalue import KeyValue
+from wraft.core import Context, Node, command
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._values.coercions import ValueChanged
 from wraft.core._values.unstorable import Origins, export_json, from_stored, to_stored
@@ -114,8 +114,10 @@ def test_a_state_machine_can_be_copied_with_a_value_that_cannot_be_stored() -> N
     assert copy is not diary
 
 
-def test_a_member_names_a_state_that_cannot_be_exported() -> None:
-    rig = Rig()
-    del rig.state.items
-    with pytest.raises(StateFailed, match="a state of KeyValue cannot be converted to JSON"):
-        rig.driver.export_json()
+async def test_a_member_names_a_state_that_cannot_be_exported() -> None:
+    async with Node(KeyValue()) as node:
+        items = node._machine.state.items
+        del node._machine.state.items
+        with pytest.raises(StateFailed, match="a state of KeyValue cannot be converted to JSON"):
+            node.admin.export_json()
+        node._machine.state.items = items

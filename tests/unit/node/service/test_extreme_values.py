@@ -268,6 +268,8 @@ def messages_of(cluster: Cluster, raft: Raft) -> list[Any]:
         m.DigestRequest(term, 1000, commit),
         m.DigestReply(term, 1000, bytes(16), commit, warns=False),
         m.DigestVerdict(term, 1000, (raft.node_id,), (STRANGER,), commit),
+        m.TimeRequest(1000, "ann"),
+        m.TimeReply(1000, "no"),
         m.Datagrams((m.Datagram(b"data", raft.node_id, MEMBERS[0]),)),
     ]
 

@@ -41,6 +41,7 @@ FOR_ADMINS = (
     r.Keep,
     r.Transfer,
     r.TakeSnapshot,
+    r.SetTimeBack,
     r.TakeBackup,
     r.CreateToken,
     r.ListTokens,

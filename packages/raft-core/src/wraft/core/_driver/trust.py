@@ -7,10 +7,19 @@ be nondeterministic. The leader that appends a command decides what it does, and
 Two things limit a member:
 
 1. **Its standing**, which is what is known to be wrong. A member is always in one state of each
-   group of `Standing`. `TRANSITIONS` lists how that changes, and `WITHDRAWS` what each state takes
-   away. In any standing it still stores entries, votes and may lead.
-2. **The last commands**, whose effect their leader has yet to confirm. This only delays: see the
-   methods under "reads and results" and "snapshots and copies".
+   group of `Standing`. `TRANSITIONS` lists how that changes, and `LEAVES` which rights each bad
+   state leaves. In any standing it still stores entries, votes and may lead.
+2. **The last commands**, whose effect their leader has yet to confirm. This only delays. An effect
+   is *foreign* if this member has computed it with another *runtime*, which is the libraries and
+   Python, than its *author*, the leader that appended it.
+
+So a member:
+
+- *reads* if `why_no_reads` lets it accept the read, `may_answer_read` finds nothing missing, and
+  the state `is_confirmed`, or else a copy is (`confirms_exactly`);
+- *reports a result* if it `may_report` it, unless it `leaves_to_leader` that;
+- *takes a snapshot* unless `why_no_snapshot`, and holds it back while it `is_provisional`;
+- *vouches* if it `may_vouch`.
 """
 
 from collections.abc import Sequence
@@ -26,7 +35,7 @@ from wraft.core._driver.health import Blocked, StateHealth
 from wraft.core._state_machine import Author, Evidence, StateMachine, decode_mark
 from wraft.core._types import NOOP, Entry, Index, Term
 from wraft.core._values import is_compared
-from wraft.core._wire.messages import APPLIED
+from wraft.core._wire.messages import APPLIED, EXPIRED
 
 NOT_CONFIRMED: Final = "no leader has confirmed the effect of the latest commands yet: try again"
 _NO_TERM: Final = -1
@@ -130,17 +139,18 @@ TRANSITIONS: Final[dict[Standing, dict[Event, Standing]]] = {
 }
 """An event that a state does not list leaves it unchanged."""
 
-WITHDRAWS: Final[dict[Standing, Right]] = {
-    Standing.BLOCKED: ~(Right.PROPOSE | Right.REPORT),  # The leader sends it the results.
-    Standing.IN_DOUBT: Right.REPORT | Right.SNAPSHOT | Right.COPY | Right.VOUCH,
-    Standing.DISPUTED: ~Right.PROMISE,
-    Standing.STRANDED: ~Right(0),
-    Standing.UNREPRODUCED: ~Right(0),
-    Standing.OUTVOTED: Right.READ | Right.SNAPSHOT,
-    Standing.ADOPTED: Right.VOUCH,
+LEAVES: Final[dict[Standing, Right]] = {
+    Standing.BLOCKED: Right.PROPOSE | Right.REPORT,  # The leader sends it the results.
+    Standing.IN_DOUBT: Right.READ | Right.PROPOSE | Right.PROMISE,
+    Standing.DISPUTED: Right.PROMISE,
+    Standing.STRANDED: Right(0),
+    Standing.UNREPRODUCED: Right(0),
+    # Only a leader whose marks have no digests can be outvoted. They just say what has failed.
+    Standing.OUTVOTED: Right.PROPOSE | Right.REPORT | Right.COPY | Right.VOUCH | Right.PROMISE,
+    Standing.ADOPTED: ~Right.VOUCH,
 }
 
-GOOD_STANDING: Final = frozenset(TRANSITIONS.keys() - WITHDRAWS.keys())
+GOOD_STANDING: Final = frozenset(TRANSITIONS.keys() - LEAVES.keys())
 
 
 class Claim(NamedTuple):
@@ -188,7 +198,7 @@ class Trust:
         self.standing = frozenset(TRANSITIONS[old].get(event, old) for old in self.standing)
         self._withdrawn = Right(0)
         for state in self.standing - GOOD_STANDING:
-            self._withdrawn |= WITHDRAWS[state]
+            self._withdrawn |= ~LEAVES[state]
         health = self.health
         if Standing.BLOCKED not in self.standing:
             health.blocked = None
@@ -261,12 +271,7 @@ class Trust:
         raft, health, evidence = self._raft, self.health, self._machine.evidence
         if Standing.SOUND not in self.standing and not evidence.suspect_since:
             self._handle(Event.CONFIRM)
-        health.vouches = (
-            raft.leadership is not None
-            and evidence.term == raft.term  # It has applied all earlier terms.
-            and self.may(Right.VOUCH)
-            and not self._machine.programs.releases.is_draft
-        )
+        health.vouches = self.may_vouch()
         health.has_other_author = not evidence.are_successes_final(self._machine.programs.runtime)
         health.awaits_mark = health.has_other_author and evidence.changed > evidence.marked
         if not health.vouches:
@@ -284,6 +289,15 @@ class Trust:
         elif Standing.IN_DOUBT in self.standing:
             self._handle(Event.CONFIRM)
         return not self._withdrawn or right not in self._withdrawn
+
+    def may_vouch(self) -> bool:
+        """Whether this member leads, and decides what the commands of its term do."""
+        return (
+            self._raft.leadership is not None
+            and self._machine.evidence.term == self._raft.term  # It has applied all earlier terms.
+            and self.may(Right.VOUCH)
+            and not self._machine.programs.releases.is_draft
+        )
 
     @property
     def suspect_since(self) -> Index:
@@ -378,6 +392,12 @@ class Trust:
         needs_digest = has_values and bool(self._noted().foreign_change)
         return index <= (evidence.digested if needs_digest else evidence.marked)
 
+    def leaves_to_leader(self, outcomes: Sequence[Outcome]) -> bool:
+        """Whether these have a foreign value or error text, which no mark or digest covers."""
+        if not self.has_other_runtime or any(outcome.status == EXPIRED for outcome in outcomes):
+            return False
+        return any(outcome.status != APPLIED or has_value(outcome) for outcome in outcomes)
+
     def may_repeat(self, index: Index, outcomes: Sequence[Outcome], *, needs_leader: bool) -> bool:
         """Like `may_report`, for outcomes from the sessions, of some entry up to `index`.
 
@@ -385,6 +405,8 @@ class Trust:
 
         :param needs_leader: do not rely on that, because the proposer can ask the leader
         """
+        if needs_leader and self.leaves_to_leader(outcomes):
+            return False
         is_same = self.is_own_work and (self.health.vouches or not needs_leader)
         has_succeeded = all(outcome.status == APPLIED for outcome in outcomes)
         is_decided = is_same and (has_succeeded or not self.last_failure)

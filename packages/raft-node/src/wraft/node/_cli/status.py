@@ -190,7 +190,7 @@ def _facts(report: Report) -> list[tuple[str, str]]:
     if status.state.release or status.state.is_draft:
         facts.append(("release", describe_release(status)))
     if older := status.peers.older_members:
-        facts.append(("version", f"new features wait for a current WRaft on {', '.join(older)}"))
+        facts.append(("version", f"set-time-back waits for a current WRaft on {', '.join(older)}"))
     if not status.configuration.settled:
         facts.append(("members", "changing"))
     return facts

@@ -325,7 +325,7 @@ def decode_request(data: bytes) -> Request[Any]:
     try:
         request: Request[Any] = _decode(data)
     except msgspec.DecodeError as error:
-        text = f"the member does not know this request, and may be running another version: {error}"
+        text = f"the member does not know this request ({error}): give both the same WRaft version"
         raise RequestFailed(ExitCode.FAILED, "UnknownRequest", text) from error
     return request
 

@@ -26,7 +26,7 @@ class Library(Struct, frozen=True):
 
     def value_of(self, key: int) -> int:
         if key % 6 in self.refused:
-            raise Refused("the library rejects this key")
+            raise Refused(f"the library rejects key {key + self.offset}")
         return key + self.offset if key % 6 == 2 else key
 
 

@@ -55,8 +55,11 @@ class TimeSetBack:
 
     def ask(self, request: TimeRequest) -> None:
         """Send a request to the leader, if there is one. It may be lost, and is safe to repeat."""
-        if self._raft.leader is not None:
-            self._send(self._raft.leader, request)
+        leader, versions = self._raft.leader, self._peers.versions
+        if leader in versions.holdouts(SETS_TIME_BACK):  # It would ignore the request.
+            self.waiting[request.request](versions.why_unavailable(SETS_TIME_BACK) or "")
+        elif leader is not None:
+            self._send(leader, request)
 
     def _send(self, member: NodeId, message: TimeRequest | TimeReply) -> None:
         if member == self._raft.node_id:

@@ -39,7 +39,7 @@ class ClusterVersion:
         return tuple(peer for peer in others if self._versions.get(peer, unknown) < needed)
 
     def why_unavailable(self, needed: int) -> str | None:
-        """Return why this leader must not append an entry of that version, or None."""
+        """Return why an entry of that version must not be appended, or None."""
         if not (holdouts := self.holdouts(needed)):
             return None
         return (

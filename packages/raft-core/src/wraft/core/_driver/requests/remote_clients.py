@@ -51,6 +51,8 @@ class RemoteClients:
     def __init__(self) -> None:
         self.connected: dict[str, RemoteClient] = {}
         """Keyed by name."""
+        self.are_answers_final = False
+        """Whether `on_applied` may never follow the leader's answer (`Trust.leaves_to_leader`)."""
         self._batches: dict[RequestId, _Batch] = {}
         """Keyed by first request. Clients start at a random number, so the keys are unique."""
         self._release = 1
@@ -94,7 +96,7 @@ class RemoteClients:
                 continue
             following = answer.request + 1
         for batch, group in groups:
-            if group[0].status in (APPLIED, FAILED):
+            if group[0].status in (APPLIED, FAILED) and not self.are_answers_final:
                 batch.answered = len(group)
             else:
                 # It is gone if the client has left because of an earlier answer.

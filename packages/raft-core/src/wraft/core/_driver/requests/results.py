@@ -76,6 +76,8 @@ class Results:
         if not (is_own or is_queued or proposer or client in requests.clients.connected):
             return
         trust = self._trust
+        if trust.health.has_other_author and not is_queued and trust.leaves_to_leader(outcomes):
+            return  # Its answer ends the request, which is repeated until then.
         is_routine = entry.term == trust.decided_term and not (trust.last_failure or self._withheld)
         if not is_routine and not self._may_report(entry, first, outcomes):
             self._withheld.append(_Withheld(entry, client, first, outcomes, proposer))
@@ -144,6 +146,7 @@ class Results:
     def review(self) -> None:
         """React to a new mark or term, or to a change in this member's standing."""
         self._unconfirmed.review()
+        self._requests.clients.are_answers_final = self._trust.has_other_runtime
         if not (self._withheld or self._reads):
             return
         if self._trust.is_contradicted:
