@@ -77,7 +77,8 @@ class Results:
             return
         trust = self._trust
         if trust.health.has_other_author and not is_queued and trust.leaves_to_leader(outcomes):
-            return  # Its answer ends the request, which is repeated until then.
+            self._leave_to_leader(client)
+            return
         is_routine = entry.term == trust.decided_term and not (trust.last_failure or self._withheld)
         if not is_routine and not self._may_report(entry, first, outcomes):
             self._withheld.append(_Withheld(entry, client, first, outcomes, proposer))
@@ -97,6 +98,16 @@ class Results:
             for request, outcome in enumerate(outcomes, first):
                 if outcome.status != EXPIRED:
                     self._remote.append((origin, Answer(request, outcome.status, outcome.data)))
+
+    def _leave_to_leader(self, client: str) -> None:
+        """The proposer repeats its request until the leader answers.
+
+        As after a snapshot, it has missed an outcome, so it must not retry in a new session.
+        """
+        if client == self._requests.proposals.client:
+            self._requests.proposals.on_snapshot_installed()
+        elif (remote := self._requests.clients.connected.get(client)) is not None:
+            remote.on_snapshot_installed()
 
     def _may_report(self, entry: Entry, first: RequestId, outcomes: list[Outcome]) -> bool:
         """Ask `Trust`, after replacing each result with the leader's, if that has arrived."""
