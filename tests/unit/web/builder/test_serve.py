@@ -79,6 +79,7 @@ def test_files_have_their_type_and_cache_headers(
     assert response.headers.get_content_type() == kind
     assert response.headers["Cache-Control"] == cache
     assert response.headers["X-Content-Type-Options"] == "nosniff"
+    assert response.headers["Date"].endswith(" GMT"), "a page checks its clock against it"
 
 
 def test_no_other_origin_can_frame_a_page(port: int) -> None:

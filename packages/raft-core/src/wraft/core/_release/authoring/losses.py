@@ -166,7 +166,7 @@ class _Change:
 
 
 def with_each(stored: Any, kind: Any, value: str | float) -> Any:
-    """Return a copy of stored data with this value in place of every string, or of every number."""
+    """Return a copy of stored data with this value instead of every string, or of every number."""
     kinds = {str: (inspect.StrType,), int: (inspect.IntType, inspect.FloatType)}
     replaced = kinds.get(type(value), (inspect.FloatType,))
     return _edited(

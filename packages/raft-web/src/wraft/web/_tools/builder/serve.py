@@ -16,6 +16,7 @@ import socket
 from collections.abc import AsyncGenerator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from email.utils import formatdate
 from functools import partial
 from http import HTTPStatus
 from pathlib import Path
@@ -179,6 +180,7 @@ def response_head(status: HTTPStatus, headers: Mapping[str, str]) -> bytes:
         "Cache-Control": REVALIDATE,
         "Connection": "close",
         "Cross-Origin-Resource-Policy": "same-origin",  # scripts and styles need no CORS
+        "Date": formatdate(usegmt=True),  # A page checks its clock against this.
         "Origin-Agent-Cluster": "?1",  # one process per window, although they are same-site
         "Vary": "Accept-Encoding",
         "X-Content-Type-Options": "nosniff",
